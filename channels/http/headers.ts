@@ -1,6 +1,5 @@
 /** Decides which headers pass between HTTP and a message, in each direction. */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { KeyWarning } from '../../engine/ports/transport.ts';
 import { CHANNEL_AUTHORIZATION } from './credentials.ts';
 
 /** These headers describe the connection and not the message. Source: RFC 9110 §7.6.1. */
@@ -127,9 +126,4 @@ export function replyHeaders(headers: Readonly<Record<string, string>>): Record<
     kept.push([name, value]);
   }
   return Object.fromEntries(kept);
-}
-
-/** A process's reply and Camunda's bodies have no place for a warning about the key, so it goes into a header. */
-export function warningHeader(warning: KeyWarning | undefined): Readonly<Record<string, string>> {
-  return warning === undefined ? {} : { 'sutra-warning': `${warning.code}: ${warning.message}` };
 }

@@ -25,7 +25,7 @@ import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindin
 import { withoutBodySecret } from './body-secret.ts';
 import { unpack, type Unpack } from './content-encoding.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
-import { inboundHeaders, replyContentType, replyHeaders, warningHeader } from './headers.ts';
+import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 import { queryHeader } from './query.ts';
 import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
@@ -143,19 +143,16 @@ export class BoundHttpIntake implements Source {
     this.#options.meter.add('sutra_http_channel_messages_total', 1, taken.isDuplicate ? DUPLICATE : ACCEPTED);
     const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
     const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
-    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist')
-      return withWarning(persisted(outcome), outcome);
+    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') return persisted(outcome);
     request.releaseBody?.();
     const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
     const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
     // The sender's clock has also run while the body was read and committed.
     const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
     const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
-    const answer =
-      outcome.instanceId === null
-        ? await bufferedAnswer(outcome, holdMs, request.signal)
-        : settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
-    return withWarning(answer, outcome);
+    return outcome.instanceId === null
+      ? await bufferedAnswer(outcome, holdMs, request.signal)
+      : settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
   }
 
   /** This is a separate method, so that a request that is held for its reply does not keep its body in memory. */
@@ -245,20 +242,6 @@ function plainAnswer(text: string, headers: Readonly<Record<string, string>>): H
     contentType: 'text/plain; charset=utf-8',
     body: Buffer.from(text),
     headers,
-  };
-}
-
-function withWarning(
-  answer: HttpIntakeAnswer,
-  { warning }: Pick<InboundOutcome, 'warning'>,
-): HttpIntakeAnswer {
-  if (warning === undefined) return answer;
-  const warnings = [warning];
-  if (answer.kind === 'problem') return { ...answer, attributes: { ...answer.attributes, warnings } };
-  if (answer.kind === 'json') return { ...answer, value: { ...answer.value, warnings } };
-  return {
-    ...answer,
-    headers: { ...answer.headers, ...warningHeader(warning) },
   };
 }
 

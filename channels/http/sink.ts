@@ -162,7 +162,7 @@ export class HttpSink implements NetworkSink {
     onReceived?: OnReceived,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
-    const { rule, marks, isInDoubt } = meaningOf(status, endpoint, delivery);
+    const { rule, marks } = meaningOf(status, endpoint, delivery);
     if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
       const body = await readBounded(response, maxPayloadBytes, onReceived);
@@ -177,7 +177,6 @@ export class HttpSink implements NetworkSink {
         contentType: headers.get('content-type'),
         headers: answerHeaders(headers),
         body,
-        ...(isInDoubt && { isInDoubt }),
       };
     }
     if (rule !== 'accept' && rule !== 'wait') {
@@ -185,8 +184,7 @@ export class HttpSink implements NetworkSink {
         ...secrets,
         ...secretsOfBind(url),
       ]);
-      // A gateway that has given up waiting does not know what the service behind it did.
-      return { ...failure, ...marks, ...(status === 504 && rule === 'retry' && { mayHaveArrived: true }) };
+      return { ...failure, ...marks };
     }
     // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
     await response.body?.cancel().catch(() => {});

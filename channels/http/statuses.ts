@@ -7,8 +7,6 @@ export interface StatusMeaning {
   readonly rule: Rule;
   /** A failure with this status has these marks. */
   readonly marks: Pick<DeliveryFailure, 'isAmbiguous' | 'isConclusive'>;
-  /** The rule would decide a request in doubt, because the delivery does not heed that. */
-  readonly isInDoubt?: true;
 }
 
 /** These statuses below 500 report a temporary failure. */
@@ -39,7 +37,6 @@ export function meaningOf(status: number, endpoint: ChannelEndpoint, delivery: D
   const isAmbiguous = mayFollowWork(status) && terms?.isReadOnly !== true;
   const marks = isAmbiguous ? ({ isAmbiguous } as const) : {};
   if (!isAmbiguous && doubtMs === null) return { rule, marks };
-  if (terms?.heedsDoubt !== true) return { rule, marks, isInDoubt: true };
   // After an attempt in doubt, a 409 says that the service is still working on it.
   return { rule: rule === 'retry' || status === 409 ? 'retry' : 'fail', marks };
 }

@@ -23,7 +23,7 @@ export function repliesOnChannel(model: PackageModel, channel: string): readonly
     const family = familyOf(model, process);
     if (family === null) return null;
     // A request passes between a caller and a called process, so their paths are not told apart.
-    const isAlone = family.length === 1 && process.rules.repliesOnlyToOwnPath && !callsItself(process);
+    const isAlone = family.length === 1 && !callsItself(process);
     for (const reply of isAlone ? repliesAfter(process, takers) : family.flatMap(repliesOf))
       replies.add(reply);
   }

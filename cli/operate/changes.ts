@@ -8,7 +8,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
-import { numberOf, rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, stringField, stringListField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
 
@@ -83,8 +83,7 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  retried ${String(retriedCount)} of its tasks and deliveries${leftCount === 0 ? '' : left}`;
   }
   const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
-  const notes = [status, ...missingVariablesOf(answer ?? {})].join('; ');
-  return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${notes}`;
+  return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }
 
 /** Formats each warning once, with the items that got it. */
@@ -98,12 +97,6 @@ export function warningLines(results: readonly ChangeResult[], noun: string): re
     const which = others.length === 0 ? first : `${inWords(others.length + 1, noun)}, such as ${first}`;
     return `warning: ${which}: ${onOneLine(warning)}`;
   });
-}
-
-export function missingVariablesOf(answer: Row): readonly string[] {
-  return rowsOf(answer, 'missingVariables').map(
-    (row) => `lacks ${shown(row, 'name')}, which ${shown(row, 'elementId')} reads`,
-  );
 }
 
 /** Returns true if the engine did not answer, so that the change may or may not have happened. */

@@ -1,5 +1,4 @@
 /** `request` and `response` of an outbound HTTP channel: how a step's input becomes a REST call, and its response a result. */
-import { hasBehaviour, type Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 
 export const HTTP_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const;
@@ -16,11 +15,8 @@ export function onlyReads(connector: Connector | undefined): boolean {
 export const DEFAULT_KEY_LIFETIME_MS = 24 * 3_600_000;
 
 /** Returns the lifetime of a request's key on a channel without `key-lifetime`, or undefined if it has no limit. */
-export function defaultKeyLifetimeMs(
-  model: { readonly edition: Edition },
-  isCall: boolean,
-): number | undefined {
-  return isCall && hasBehaviour(model, 'default-key-lifetime') ? DEFAULT_KEY_LIFETIME_MS : undefined;
+export function defaultKeyLifetimeMs(isCall: boolean): number | undefined {
+  return isCall ? DEFAULT_KEY_LIFETIME_MS : undefined;
 }
 
 /** A value is either a literal or an expression over the step's input. */

@@ -1,12 +1,12 @@
 /**
- * The rules by which a process runs where engines or editions differ. The compiler gives each process one record of them,
- * and the core asks that record by name. So this table alone says which engine and which edition has a rule.
+ * The rules by which a process runs where engines differ. The compiler gives each process one record of them,
+ * and the core asks that record by name. So this table alone says which engine has a rule.
  *
  * A rule is off unless its row turns it on. `docs/reference/rules.md` is generated from the rows.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Decision } from '../dmn/decisions.ts';
-import { hasBehaviour, type Behaviour, type Edition } from '../edition.ts';
+import type { Edition } from '../edition.ts';
 
 /**
  * The engine whose rules a file expects. Our own files expect none, and no rule is jBPM's.
@@ -283,29 +283,6 @@ export const dialectRules = {
   },
 } as const satisfies Record<string, DialectRule>;
 
-/** Every dialect has these rules, in the editions with the behaviour, whose row describes them. */
-const editionRules = {
-  asksAboutUnknownOutcomes: 'unknown-outcome-incidents',
-  awaitsStoppedHandlersQuietly: 'quiet-wait-for-reports',
-  checksMigratedVariables: 'migrations-check-variables',
-  countsNewestWarnings: 'newest-findings-count',
-  doubtsUnansweredAttempts: 'unanswered-attempts',
-  keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
-  keepsKeysInDoubt: 'doubt-of-requests',
-  pairsNestedReplies: 'nested-replies',
-  passesOnWorkerFailures: 'failures-of-workers',
-  recordsDecisionValues: 'decision-values',
-  refusesTasksForNobody: 'tasks-for-somebody',
-  refusesUnencodableText: 'declared-formats',
-  refusesUnwritableBodies: 'strict-formats',
-  repliesOnlyToOwnPath: 'replies-to-own-path',
-  reportsInterruptedUndo: 'interrupted-undo-incidents',
-  sendsOffsets: 'sent-offsets',
-  stopsAtFailedExpressions: 'failed-expressions',
-  undoesInterruptedCalls: 'compensation-of-interrupted-calls',
-  undoesResultsAfterStop: 'results-after-a-stop',
-} as const satisfies Record<string, Behaviour>;
-
 /** A key of `package.yaml` turns each of these rules on or off, for every dialect. */
 export interface PackageRules {
   /**
@@ -320,15 +297,12 @@ export interface PackageRules {
 }
 
 export type Rules = Readonly<
-  Record<
-    keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules | 'isOfOtherEngine',
-    boolean
-  >
+  Record<keyof typeof dialectRules | keyof PackageRules | 'isOfOtherEngine', boolean>
 >;
 
 /** Whether a value that cannot be computed stops its step. The models of other engines rely on the null that it gives. */
 export function stopsAtFailures(rules: Rules): boolean {
-  return rules.stopsAtFailedExpressions && !rules.isOfOtherEngine;
+  return !rules.isOfOtherEngine;
 }
 
 /** Processes share their records, of which there are only a few dozen. */
@@ -343,17 +317,15 @@ export function rulesOf(
     auditsPackage = false,
   }: PackageRules = {},
 ): Rules {
-  const applies = (since: Behaviour): boolean => hasBehaviour({ edition }, since);
   const key = [edition, stopsAtNullConditions, hasStableKeys, auditsPackage, ...dialects].join();
   return getOrAdd(records, key, () => {
-    const ofEdition = Object.entries(editionRules).map(([name, since]) => [name, applies(since)]);
     const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
       name,
       dialects.some((dialect) => row.in.includes(dialect)),
     ]);
     const ofPackage = Object.entries({ stopsAtNullConditions, hasStableKeys, auditsPackage });
     const ofFile = ['isOfOtherEngine', dialects.length > 0];
-    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage, ofFile]) as Rules);
+    return Object.freeze(Object.fromEntries([...ofDialects, ...ofPackage, ofFile]) as Rules);
   });
 }
 

@@ -1,5 +1,4 @@
 /** Finds the calls that compensation must undo even if they succeed only after they were interrupted. */
-import { hasBehaviour } from '../edition.ts';
 import { enclosingIdsOf } from './compensation.ts';
 import {
   isActivity,
@@ -9,7 +8,7 @@ import {
   type ProcessDefinition,
 } from './model.ts';
 
-type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition' | 'inputs'>;
+type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'inputs'>;
 
 /**
  * Maps the id of each such call to the activities that finish with it, from the call outwards. The last one has the
@@ -17,10 +16,7 @@ type Model = Pick<ProcessDefinition, 'nodes' | 'flows' | 'edition' | 'inputs'>;
  */
 export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Activity[]> {
   const nodes = [...model.nodes.values()];
-  const calls =
-    nodes.some(hasRulesOfFlows) || sharesUndoSteps(model) || undoesLateResults(model)
-      ? nodes.filter(isActivity).filter(isCall)
-      : [];
+  const calls = undoesLateResults(model) ? nodes.filter(isActivity).filter(isCall) : [];
   return new Map(
     calls.flatMap((call) => {
       const finish = finishOf(model, call);
@@ -31,15 +27,10 @@ export function undoableCallsOf(model: Model): ReadonlyMap<string, readonly Acti
 
 /** Tells whether the process undoes the late successes that no throw event has covered, before it ends. It may have no such event. */
 export function undoesLateResults(model: Model): boolean {
-  if (!mayUndoLateResults(model)) return false;
   return (
     sharesUndoSteps(model) ||
     [...model.nodes.values()].some((node) => hasRulesOfFlows(node) || hasUndoStepsOfFlow(node))
   );
-}
-
-export function mayUndoLateResults(model: Model): boolean {
-  return hasBehaviour(model, 'late-results-undone');
 }
 
 /** Tells whether the process leaves undo steps to its caller, or gets some from a process of its package. Both follow the rules of flows. */

@@ -26,6 +26,8 @@ const KEYS_SHOWN =
   'this sensitive variable has a key that the model does not name, and a text that quotes such a key is shown; that is harmless for the name of a field, but if the keys are data, such as the names of people, use a list that has them as values';
 const LOOP_TOO_WIDE =
   'each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100';
+const UNDO_SKIPPED =
+  'the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. Its failure stated no outcome. A worker should send outcome "unknown" if the work may be done, and otherwise "failed" or "not_started"';
 const JOIN_STUCK =
   'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
@@ -43,11 +45,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning = 'the call was interrupted, and no report says whether it had its effect';
       log.warn('call.outcome-unknown', { ...where, warning, ...detail });
     } else if (event === 'undoSkipped') {
-      const warning = `the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. ${preventionOf(detail['doubt'])}`;
-      log.warn('call.undo-skipped', { ...where, warning, ...detail });
-    } else if (event === 'variableMissing') {
-      const warning = 'the migrated instance lacks a variable that this element will read';
-      log.warn('migration.variable-missing', { ...where, warning, ...detail });
+      log.warn('call.undo-skipped', { ...where, warning: UNDO_SKIPPED, ...detail });
     } else if (event === 'wideLoop') {
       if (isNew(event)) log.warn('loop.too-wide', { ...where, warning: LOOP_TOO_WIDE, ...detail });
     } else if (event === 'joinStuck') {
@@ -59,11 +57,8 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const status = String(detail['status']);
       const warning = `the call waits for a later response after this ${status}, and names no channel for one; to complete it instead, give its channel response: { statuses: { ${status}: accept } }`;
       if (isNew(status)) log.warn('call.response-cannot-come', { ...where, warning, ...detail });
-    } else if (event === 'expressionFailed') {
-      logFailedExpression(log, step, { ...where, ...detail });
-    } else if (isConstant(event) || event === 'zoneSent') {
-      const [name, warning] =
-        event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
+    } else if (isConstant(event)) {
+      const [name, warning] = CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
     } else if (event === 'tinySecret' || event === 'secretKeysShown') {
       // The instance is not named, because the length of its secret is a secret too.
@@ -81,21 +76,22 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
   }
 }
 
-/** Logs once for each step that it went on without a value. */
-export function logFailedExpression(log: Log, step: string, fields: Readonly<Record<string, unknown>>): void {
-  const warning = 'a value could not be computed, and the step went on with null in its place';
-  if (isFirst(log, `${step} ${EXPRESSION_FAILED}`)) log.warn(EXPRESSION_FAILED, { warning, ...fields });
-}
-
 const CONSTANT_WARNINGS = {
-  taskForNobody: ['user-task.for-nobody', 'no user sees this task; edition 6 raises an incident instead'],
+  expressionFailed: [
+    EXPRESSION_FAILED,
+    'a value could not be computed, and the step went on with null in its place',
+  ],
+  zoneSent: [
+    'time.zone-sent',
+    'a time leaves with the name of its zone, which other programs cannot read; it has no offset without a date, so add one with date and time(date, time)',
+  ],
   businessKeyHidden: [
     'call.business-key-hidden',
     'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
   ],
   replyShared: [
     'reply.shared',
-    'this reply also goes to an earlier request of its path, although a later reply may be left over for that one; edition 6 lets that request wait for it, unless a recursive or computed call, or one of another package, comes first',
+    'this reply also goes to an earlier request of its path, although a later reply may be left over for that one; the engine cannot tell, because a recursive or computed call, or one of another package, comes first',
   ],
   optionsUnlisted: [
     'secret.options-unlisted',
@@ -117,22 +113,6 @@ const CONSTANT_WARNINGS = {
 
 function isConstant(event: string): event is keyof typeof CONSTANT_WARNINGS {
   return Object.hasOwn(CONSTANT_WARNINGS, event);
-}
-
-function zoneWarning(hasDate: boolean): readonly [name: string, warning: string] {
-  const remedy = hasDate
-    ? 'edition 6 sends its offset'
-    : 'it has no offset without a date, so add one with date and time(date, time)';
-  return [
-    'time.zone-sent',
-    `a time leaves with the name of its zone, which other programs cannot read; ${remedy}`,
-  ];
-}
-
-function preventionOf(doubt: unknown): string {
-  return doubt === 'unstated'
-    ? 'Its failure stated no outcome. A worker should send outcome "unknown" if the work may be done, and otherwise "failed" or "not_started"'
-    : 'Edition 5 raises an incident instead';
 }
 
 function isFirst(log: Log, key: string): boolean {

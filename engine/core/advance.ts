@@ -25,13 +25,13 @@ import {
 import {
   blockInstance,
   hasKeptOutcomes,
-  doubtRefusal,
   meetBarrier,
   renewCall,
   resolutionRefusal,
   resumeCall,
   suspendCall,
 } from './barrier.ts';
+import { addMissingDigests } from './calls/missing-digests.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
 import { newCopyNames, withCopyNames } from './hiding/former-names.ts';
@@ -149,13 +149,12 @@ function applyWithKnownNames(
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
+    addMissingDigests(step);
     step.callsInDoubt.beginTurn(stimulus.kind);
     const keyed = withStoredKey(step, stimulus);
     step.stimulus = keyed;
     const held =
-      resolutionRefusal(step, keyed) ??
-      doubtRefusal(step, keyed) ??
-      (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
+      resolutionRefusal(step, keyed) ?? (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);

@@ -8,7 +8,6 @@ import type { FlowNode } from '../../definitions/model/model.ts';
 import { CALL_IN_DOUBT } from './calls/calls-in-doubt.ts';
 import { confirmDoubt } from './calls/overtaken-calls.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
-import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
 import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
@@ -140,8 +139,6 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
-  if (stimulus.isAfterStop === true && overtakesTimeout(tokenOf(step, wait)))
-    return refusal('SUTRA.CORE.WAIT_GONE', `the call ${wait.elementId} is about to time out`, true);
   const refused = admit(step, wait, stimulus.message);
   if (refused !== null) return refused;
   takeMessage(step, wait, stimulus);

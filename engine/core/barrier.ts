@@ -21,7 +21,6 @@ import {
   type StimulusOf,
 } from './apply-stimulus.ts';
 import { callTarget } from './calls/call-target.ts';
-import { CALL_IN_DOUBT } from './calls/calls-in-doubt.ts';
 import { requestOf } from './compensation/interrupted-calls.ts';
 import { findCall } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
@@ -138,16 +137,6 @@ export function resolutionRefusal(step: Step, stimulus: Stimulus): AdvanceResult
     'the delivery has just been retried, so it cannot be resolved',
     true,
   );
-}
-
-/** An attempt that was in flight during a migration still follows the rule for a class of statuses, which must not end its doubt. */
-export function doubtRefusal(step: Step, stimulus: Stimulus): AdvanceResult | null {
-  if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return null;
-  const { key, isInDoubt } = stimulus;
-  if (key === null || isInDoubt !== true) return null;
-  const isLeftInDoubt = step.callsInDoubt.all.some(({ idempotencyKey }) => idempotencyKey === key);
-  if (!isLeftInDoubt && findCall(step, key)?.digest === undefined) return null;
-  return refusal(CALL_IN_DOUBT, 'an attempt may have had its effect');
 }
 
 function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {

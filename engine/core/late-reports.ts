@@ -35,7 +35,7 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
       stimulus.message,
     );
     if (admission.kind === 'refused') return admission;
-    takeLateResult(step, call, stimulus.message, stimulus.isAfterStop);
+    takeLateResult(step, call, stimulus.message);
   } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
   else checkRequest(step, call, stimulus);
   return runUnlessFailed(step);
@@ -62,16 +62,11 @@ function checkRequest(step: Step, call: InterruptedCall, stimulus: Stimulus): vo
   const failure = stimulus.kind === 'callFailed' ? stimulus : null;
   const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
   if (failure !== null || request.busyUntilMs === null) {
-    // An attempt that was in flight during a migration has ended under terms that store no doubt for a saga.
-    const mayHaveWorked = failure === null ? request.mayHaveArrived : failure.isInDoubt;
-    const isInDoubt = request.isInDoubt || (mayHaveWorked === true && step.callsInDoubt.has(call.id));
     const doubt = failure?.doubt ?? request.doubt ?? null;
-    settleWithoutResult(step, call, { ...request, isInDoubt, doubt });
+    settleWithoutResult(step, call, { ...request, doubt });
     return;
   }
-  const hasOutlastedLock = stimulus.kind === 'timer' && stimulus.waitId === call.timer?.id;
-  const isOverdue = hasOutlastedLock && !scopeOfCall(step, call).graph.rules.awaitsStoppedHandlersQuietly;
-  awaitReport(step, isOverdue ? { overdue: 'noted', ...call } : call, request.busyUntilMs);
+  awaitReport(step, call, request.busyUntilMs);
 }
 
 /** Settles an interrupted call with the outcome that an operator has looked up in the called system. */

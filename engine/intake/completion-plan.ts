@@ -70,8 +70,7 @@ export function planCompletion(
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, result);
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;
-      const isAfterStop = outcome.hasSeenStop ?? task.policy.wasToldToStop ?? false;
-      return toCall(task, isAfterStop ? { isAfterStop, ...stimulus } : stimulus);
+      return toCall(task, stimulus);
     }
     if (task.terms?.isStep === true) return NO_TARGETS;
     const route = deployments.route(task.tenant, task.module, task.channel);

@@ -2,11 +2,9 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
 import { explainFailure, Failures } from '../../definitions/feel/failures.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
@@ -18,14 +16,6 @@ import type { InstanceTarget } from '../turns/turn.ts';
 const ANY_ERROR: DecodedChannel = { name: 'error', codec: null, schemaName: null, eventMode: 'none' };
 const XML_ERROR: DecodedChannel = { ...ANY_ERROR, codec: 'xml' };
 
-interface Evaluating {
-  readonly budget: TurnBudget;
-  /** The package that made the request. */
-  readonly model: Pick<PackageModel, 'edition'> | null | undefined;
-  /** Gets the cause of a value that could not be computed, if the package goes on with null. */
-  readonly onFailure?: (cause: string) => void;
-}
-
 /**
  * @param decode reads the body by the channel's codec and schema, or else by the settings that it is given
  * @throws EngineError when the body of a success is refused, or an expression fails
@@ -35,18 +25,17 @@ export async function connectorStimulus(
   { channel, idempotencyKey: key }: Pick<Delivery, 'channel' | 'idempotencyKey'>,
   answer: RemoteResponse,
   decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
-  { budget, model, onFailure }: Evaluating,
+  budget: TurnBudget,
 ): Promise<Extract<InstanceTarget['stimulus'], { kind: 'message' | 'callError' }>> {
-  const { status, headers, isInDoubt } = answer;
-  const doubt = isInDoubt && { isInDoubt };
+  const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
   const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
   const body =
     answer.body.length === 0 ? null : isSuccess ? (await decode()).payload : await errorBody(answer, decode);
   const names: Context = { status, header: headers, body };
   const evaluate = (expression: CompiledExpression, what: string): Value => {
-    const isOwn = connector.isOfModel !== true;
-    const failures = new Failures(isOwn && hasBehaviour(model, 'failed-expressions'));
+    // The connector of another engine's model goes on with null.
+    const failures = new Failures(connector.isOfModel !== true);
     let value: Value;
     try {
       value = expression.evaluate((name) => ownProperty(names, name), budget, undefined, failures);
@@ -55,11 +44,9 @@ export async function connectorStimulus(
         `The ${what} of channel ${channel} failed: ${cause instanceof Error ? cause.message : 'unknown'}`,
       );
     }
-    if (failures.first === null || !isOwn) return value;
-    const cause = `The ${what} of channel ${channel} failed on ${described(answer)}: ${explainFailure(failures.first, expression.text)}`;
-    if (failures.areFatal) throw failed(cause);
-    onFailure?.(cause);
-    return value;
+    if (failures.first === null || !failures.areFatal) return value;
+    const cause = explainFailure(failures.first, expression.text);
+    throw failed(`The ${what} of channel ${channel} failed on ${described(answer)}: ${cause}`);
   };
   if (rule.kind === 'error') {
     const variables =
@@ -67,12 +54,12 @@ export async function connectorStimulus(
     if (!isContext(variables))
       throw failed(`The variables of status ${status} of channel ${channel} are no context.`);
     const message = textOfStatus(status);
-    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables, ...doubt };
+    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables };
   }
   // An empty context writes no variable, where null would overwrite `payload`.
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');
   const message = withKey({ payload, headers, event: {}, messageType: null }, publicKeyOf(key));
-  return { kind: 'message', channel, key, aliases: [], message, ...doubt };
+  return { kind: 'message', channel, key, aliases: [], message };
 }
 
 /** Reads the response on a channel without a connector. An empty body is the result `{}`, unless a schema must judge it. */

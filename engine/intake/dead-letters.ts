@@ -67,7 +67,7 @@ export interface ReplayedLetter {
   readonly instanceId: string;
   /** The message had already been accepted earlier, so the replay did nothing. */
   readonly isDuplicate: boolean;
-  /** Says that a replayed job may have replaced a later one, or that a duplicate may have other content. */
+  /** Says that a replayed job may have replaced a later one. */
   readonly warnings?: readonly string[];
 }
 
@@ -336,10 +336,7 @@ function takenKey({ id: deadLetterId, code }: DeadLetterRow): EngineError {
 
 /** Returns null if the message was not taken. For a broadcast, the result names the first instance. */
 function takenAs(answer: TurnAnswer): ReplayedLetter | null {
-  if (answer.kind === 'duplicate') {
-    const { instanceId, warning } = answer;
-    return { instanceId, isDuplicate: true, ...(warning && { warnings: [warning.message] }) };
-  }
+  if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
   const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
   return first === undefined ? null : { instanceId: first.instanceId, isDuplicate: false };
 }

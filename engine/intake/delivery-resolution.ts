@@ -39,7 +39,7 @@ export async function resolutionStimulus(
     call,
     { status: 200, headers: {}, ...result },
     () => Promise.resolve(decode()),
-    { budget, model },
+    budget,
   );
   return { ...stimulus, isKept: true };
 }

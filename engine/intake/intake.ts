@@ -46,7 +46,6 @@ import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
-import { KEY_IGNORED } from '../turns/content-digest.ts';
 import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { asReplay, hasKey, KeyContents } from '../turns/key-contents.ts';
 import { addressedTarget, inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
@@ -410,13 +409,12 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const message = withKey(await this.#decode(route, delivery), null);
     const turn = turnFor(addressedTarget(route, message, instanceId, callId));
     const keyed = this.heedsKey(whole) ? this.contents.ofAddressed(route, whole, this.#budget()) : null;
-    const outcome = this.#outcome(await this.#submit({ ...turn, ...keyed }), route.channel.ackMode);
-    return keyed === null && hasKey(route, whole.headers) ? { ...outcome, warning: KEY_IGNORED } : outcome;
+    return this.#outcome(await this.#submit({ ...turn, ...keyed }), route.channel.ackMode);
   }
 
   heedsKey({ tenant, module, channel, headers }: InboundDelivery): boolean {
     const route = this.#options.deployments.route(tenant, module, channel);
-    return route !== undefined && hasKey(route, headers) && this.contents.isStrict(route.deploymentId);
+    return route !== undefined && hasKey(route, headers);
   }
 
   awaitEnd(instanceId: string, holdMs: number, signal: AbortSignal): Promise<InstanceOutcome> {
@@ -543,10 +541,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   #buffered(answer: BufferedAnswer, heldKey: InboxKey | null = null): BufferedOutcome {
-    const { messageId, isDuplicate, warning } = answer;
+    const { messageId, isDuplicate } = answer;
     this.#options.meter.add('sutra_messages_total', 1, { outcome: isDuplicate ? 'duplicate' : 'buffered' });
     this.buffer.kept(answer);
-    const outcome = { instanceId: null, messageId, isDuplicate, ...(warning && { warning }) };
+    const outcome = { instanceId: null, messageId, isDuplicate };
     return heldKey === null
       ? outcome
       : { answered: this.#held.answerTo({ id: messageId, ...heldKey }), ...outcome };
@@ -570,7 +568,6 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       return {
         instanceId: answer.instanceId,
         isDuplicate: true,
-        warning: answer.warning,
         ackMode,
         settled: (holdMs, signal) =>
           this.#watch.lookUp(

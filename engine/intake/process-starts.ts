@@ -15,7 +15,6 @@ import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
 import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { KeyWarning } from '../ports/transport.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import { noteSkippedStart } from '../store/triggers/skipped-starts.ts';
@@ -46,7 +45,6 @@ export interface StartedProcess {
   readonly instanceId: string;
   /** Another call has used the idempotency key, and `instanceId` is the instance that was started then. */
   readonly isDuplicate: boolean;
-  readonly warning?: KeyWarning | undefined;
 }
 
 export interface ImportRequest {
@@ -62,7 +60,6 @@ export interface StartedByConditions {
   /** The conditions that could not be evaluated. Their processes were not started. */
   readonly failed: readonly FailedCondition[];
   readonly isDuplicate: boolean;
-  readonly warning?: KeyWarning | undefined;
 }
 
 export interface StartedByCondition extends ProcessAddress {
@@ -121,7 +118,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     );
     if (answer.kind === 'duplicate') {
       const isOwn = await isOwnRepeat(this.#database, { dedup, submissionId });
-      return { instanceId: answer.instanceId, isDuplicate: !isOwn, warning: answer.warning };
+      return { instanceId: answer.instanceId, isDuplicate: !isOwn };
     }
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
@@ -202,8 +199,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
             submissionId,
           });
     const answer = await this.#start(targets, { dedup, content });
-    if (answer.kind === 'duplicate')
-      return { started: [], failed: [], isDuplicate: true, warning: answer.warning };
+    if (answer.kind === 'duplicate') return { started: [], failed: [], isDuplicate: true };
     const started = holding.map(({ condition: _condition, trigger: _trigger, ...named }, index) => ({
       ...named,
       instanceId: targets[index]?.instanceId ?? '',

@@ -1,7 +1,6 @@
 /** Turns a published Camunda 8 message into one turn for all modules of the tenant whose Camunda 8 models catch it. */
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
@@ -17,7 +16,7 @@ import { inboxKeyOf, startsOf } from '../turns/message-targets.ts';
 import type { BufferPlan, Target, TurnKey, TurnRequest } from '../turns/turn.ts';
 
 export interface PublicationDeps {
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel' | 'live'>;
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live'>;
   /** @throws EngineError when the channel refuses the body. */
   readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => Promise<InboundMessage>;
   readonly budget: () => TurnBudget;
@@ -48,16 +47,12 @@ export async function publicationRequest(
   const targets: Target[] = [];
   const inboxKeys: TurnKey[] = [];
   const name = headers[NAME_HEADER];
-  const isExactIn: boolean[] = [];
   let isUnchecked = false;
   for (const module of bufferingChannel(bufferingOf(deployments.live()).get(tenant), channel)?.published ??
     []) {
     const route = deployments.route(tenant, module, channel);
     if (route === undefined) continue;
-    const model = deployments.loadedModel(route.deploymentId);
-    const isExact = hasBehaviour(model, 'camunda8-execution');
-    isExactIn.push(isExact);
-    if (isExact && !isNameOf(route.channel, channel, name)) continue;
+    if (!isNameOf(route.channel, channel, name)) continue;
     if (route.channel.auth !== null && headers[CHECKED_HEADER]?.split(',').includes(module) === false) {
       isUnchecked = true;
       continue;
@@ -67,10 +62,9 @@ export async function publicationRequest(
       const start = startsOf(route, message)[0]?.source ?? null;
       const dedupKey = dedupKeyOf(route.channel, start, message, budget());
       const keyed = withKey(message, dedupKey, start?.dedupKey ?? route.channel.dedupKey);
-      const startsAlways = !hasBehaviour(model, 'camunda8-message-starts');
-      targets.push(...publicationTargets(route, keyed, correlationKey, budget(), startsAlways));
+      targets.push(...publicationTargets(route, keyed, correlationKey, budget()));
       // Camunda takes a message's id again once its time to live is over, so only the buffer remembers it.
-      const isRemembered = !isExact || (start?.dedupKey ?? route.channel.dedupKey) !== null;
+      const isRemembered = (start?.dedupKey ?? route.channel.dedupKey) !== null;
       const key = inboxKeyOf(route, dedupKey);
       if (key !== null && isRemembered) inboxKeys.push(key);
     } catch (error) {
@@ -84,8 +78,7 @@ export async function publicationRequest(
     const text = `The message was sent before channel ${channel} was deployed, so without its credentials.`;
     throw new EngineError('SUTRA.BUFFER.SENDER_UNCHECKED', text, { attributes: { retryable: false } });
   }
-  const isExact = isExactIn.length > 0 && isExactIn.every(Boolean);
-  const message = stored ?? messageOf(delivery, correlationKey, targets, isExact ? (name ?? channel) : null);
+  const message = stored ?? messageOf(delivery, correlationKey, targets, name ?? channel);
   return {
     // Publications with the same correlation key keep their order. Those without a key are independent.
     shardKey: correlationKey === '' ? (message.dedupKey ?? message.id) : correlationKey,
@@ -103,16 +96,15 @@ function isNameOf(own: ChannelRoute['channel'], channel: string, name: string | 
   return name === undefined || own.name !== channel || own.publishedNames?.some(takes) !== false;
 }
 
-/** @param exactName with it, another spelling has its own queue, and an id counts only for its name and correlation key */
+/** Each spelling of a name has its own queue, and an id counts only for its name and correlation key. */
 function messageOf(
   delivery: PublishedDelivery,
   correlationKey: string,
   targets: readonly Target[],
-  exactName: string | null,
+  exactName: string,
 ): BufferedMessage {
   const id = idempotencyKeyOf(delivery.headers['idempotency-key']);
   const message = publishedMessage(delivery, correlationKey, id, targets);
-  if (exactName === null) return message;
   return {
     ...message,
     queueKey: queueKeyOf(delivery.tenant, '', exactName, message.correlationKeys),

@@ -1,13 +1,11 @@
 /** Builds the turn for a remote service's response, which may reach only the call that sent the request. */
 import { withKey } from '../codec/dedup.ts';
 import type { MessageReader } from '../codec/thread/message-reader.ts';
-import { logFailedExpression } from '../commit/log-warnings.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { Delivery, InboundDelivery, RemoteResponse } from '../ports/transport.ts';
-import type { Log } from '../telemetry/observe.ts';
 import { instanceTarget, keptIfFailed } from '../turns/turn-answers.ts';
 import { turnFor, type InstanceTarget, type TurnRequest } from '../turns/turn.ts';
 import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
@@ -16,7 +14,6 @@ import type { PublicationDeps } from './publications.ts';
 interface ResponseDeps extends Pick<PublicationDeps, 'decode' | 'budget'> {
   readonly deployments: DeploymentRegistry;
   readonly reader: MessageReader;
-  readonly log: Log;
 }
 
 export async function responseTurn(
@@ -26,17 +23,10 @@ export async function responseTurn(
   delivery: Delivery,
   answer: RemoteResponse,
 ): Promise<TurnRequest> {
-  const { tenant, module, channel, idempotencyKey, instanceId, elementId } = withPublicKey(delivery);
+  const { tenant, module, channel, idempotencyKey, instanceId } = withPublicKey(delivery);
   // The response is read by the deployment that made the connector's request.
   const { deploymentId } = delivery;
-  const model = deps.deployments.loadedModel(deploymentId);
-  const own = model?.channels.get(channel);
-  const onFailure = (cause: string): void =>
-    logFailedExpression(deps.log, `${deploymentId} ${channel} ${elementId}`, {
-      instanceId,
-      elementId,
-      cause,
-    });
+  const own = deps.deployments.loadedModel(deploymentId)?.channels.get(channel);
   const decode = (): Promise<InboundMessage> => deps.decode(route, inbound);
   const stimulus: InstanceTarget['stimulus'] =
     own?.connector === undefined
@@ -55,7 +45,7 @@ export async function responseTurn(
             settings === undefined
               ? deps.decode({ ...route, channel: own, deploymentId }, inbound)
               : deps.reader.read(undefined, settings, inbound),
-          { budget: deps.budget(), model, onFailure },
+          deps.budget(),
         );
   const dedup = { tenant, module, channel, dedupKey: idempotencyKey };
   return { ...turnFor(keptIfFailed(instanceTarget(instanceId, stimulus))), dedup };

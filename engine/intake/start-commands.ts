@@ -254,11 +254,11 @@ export class StartCommands {
       ...(trace && { trace }),
     };
     const thrown = await throwSignal(this.#options.database, signal);
-    const refusal = refusalOfContent(content, thrown.warning, { signal: name });
-    contents.log({ tenant: targetTenant, module: '', channel: `/sutra/signals/${name}` }, thrown.warning, {
-      isRefused: refusal !== null,
-    });
-    if (refusal !== null) throw refusal;
+    if ('code' in thrown) {
+      const refusal = refusalOfContent(thrown, { signal: name });
+      contents.log({ tenant: targetTenant, module: '', channel: `/sutra/signals/${name}` }, refusal);
+      throw refusal;
+    }
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
     return thrown;
   }

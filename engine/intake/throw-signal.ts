@@ -9,13 +9,12 @@ import type { TraceContext } from '../../base/http/trace-context.ts';
 import { encodeValue } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { KeyWarning } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import { findInboxRows, insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';
 import { isOwnRepeat, submissionNote } from '../store/instances/submissions.ts';
 import { confirmTenants } from '../store/removal/refusals.ts';
 import { throwSignals, type SignalReach } from '../store/triggers/signals.ts';
-import { compareContent, type KeyContent } from '../turns/content-digest.ts';
+import { compareContent, type ContentMismatch, type KeyContent } from '../turns/content-digest.ts';
 
 export interface SignalFromOutside {
   readonly tenant: string;
@@ -31,11 +30,16 @@ export interface SignalFromOutside {
 export interface ThrownFromOutside extends SignalReach {
   /** Another call has used the idempotency key, and the counts are those of the first request. */
   readonly isDuplicate: boolean;
-  readonly warning?: KeyWarning | undefined;
 }
 
-/** Resolves when the signal's deliveries are committed. The caller must then wake the signal loop. */
-export function throwSignal(database: Database, signal: SignalFromOutside): Promise<ThrownFromOutside> {
+/**
+ * Resolves when the signal's deliveries are committed. The caller must then wake the signal loop. A mismatch says that the key was
+ * used with other content, and nothing was thrown.
+ */
+export function throwSignal(
+  database: Database,
+  signal: SignalFromOutside,
+): Promise<ThrownFromOutside | ContentMismatch> {
   const { tenant, name, payload, idempotencyKey, content, trace } = signal;
   const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null, trace }];
   const deliver = async (runner: StatementRunner): Promise<SignalReach> => {
@@ -55,12 +59,9 @@ export function throwSignal(database: Database, signal: SignalFromOutside): Prom
     const submission = { dedup: key, submissionId: signal.submissionId };
     if (recorded === 0) {
       const [first] = (await findInboxRows(runner, [key], [])).rows;
-      const warning = (content && compareContent(content, first?.contentDigest)) ?? undefined;
-      return {
-        ...(await earlierReach(runner, key)),
-        isDuplicate: !(await isOwnRepeat(runner, submission)),
-        warning,
-      };
+      const mismatch = content && compareContent(content, first?.contentDigest);
+      if (mismatch) return mismatch;
+      return { ...(await earlierReach(runner, key)), isDuplicate: !(await isOwnRepeat(runner, submission)) };
     }
     const note = submissionNote(submission);
     if (note !== null) await insertInboxRows(runner, [{ ...note, instanceId: randomUUID(), reply: null }]);

@@ -80,6 +80,7 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly quotedCount?: number | null;
   /** The sending instance has sensitive values. */
   readonly hasSecrets?: true | null;
+  /** Every request over HTTP has terms, and no other delivery. */
   readonly terms?: DeliveryTerms | null;
   /** An earlier attempt may have had its effect. The first such attempt began this long before the claim. */
   readonly doubtMs?: number | null;
@@ -103,14 +104,10 @@ export interface Probe {
 export interface DeliveryTerms {
   /** The request has no effect, so it is never in doubt. */
   readonly isReadOnly?: true;
-  /** While an attempt is in doubt, only a success or a conclusive refusal decides the outcome. */
-  readonly heedsDoubt?: true;
   /** The channel has `effect: once`. */
   readonly isOnce?: true;
   /** The service recognises a repeated request for this long. */
   readonly keyLifetimeMs?: number;
-  /** An attempt that fails as the probe of an open circuit does not count. */
-  readonly hasFreeProbes?: true;
   /** The digest of the `bind` that the latest attempt went to. Null: a person has allowed another. Release 0.7.0 stored none. */
   readonly address?: string | null;
 }
@@ -129,8 +126,6 @@ export interface RemoteResponse {
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
-  /** An attempt may have had its effect, and the status does not tell. A call that heeds doubt since a migration refuses it. */
-  readonly isInDoubt?: true;
 }
 
 export type DeliveryResult =
@@ -152,7 +147,7 @@ interface FailedDelivery {
   readonly error: string;
   /** The request has left and no usable response came, so the service may have done the work. */
   readonly mayHaveArrived?: true;
-  /** The service may have done the work too, but a saga counts that only if the delivery heeds doubt. */
+  /** The status leaves open whether the service has done the work. */
   readonly isAmbiguous?: true;
   /** The channel's author has declared that this refusal means that no attempt has done the work. */
   readonly isConclusive?: true;
@@ -349,15 +344,9 @@ export interface InboundDelivery extends ChannelName {
   /** If the message's instance is locked, it is refused as busy instead of waiting. */
   readonly isImpatient?: boolean | undefined;
   /** A key among the headers is the sender's own choice. Default: true for an HTTP channel that verifies no signature. */
-  readonly hasSendersKey?: boolean;
+  readonly hasSendersKey?: boolean | null;
   /** The JSON of values that are not in the body, but count as content under the sender's key. */
   readonly furtherContent?: string;
-}
-
-/** A duplicate is not known to have the content of the first request. The message never quotes either. */
-export interface KeyWarning {
-  readonly code: string;
-  readonly message: string;
 }
 
 /** This describes a message that an instance has taken. A refusal is an `EngineError` thrown by `deliver`. */
@@ -368,7 +357,6 @@ export interface InboundOutcome {
   readonly isDuplicate: boolean;
   /** The duplicate is another try of the call that sent the first message. */
   readonly isOwnRepeat?: boolean;
-  readonly warning?: KeyWarning | undefined;
   /** The start event's own `ack`, else the channel's. */
   readonly ackMode: 'on-persist' | 'on-complete';
   /** Call at once after `deliver`. Resolves when the instance has replied, ended or failed, or when `holdMs` has passed. */
@@ -376,7 +364,7 @@ export interface InboundOutcome {
 }
 
 /** No instance waits for the message yet. It is stored, and will be delivered when one does. */
-export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat' | 'warning'> {
+export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat'> {
   readonly instanceId: null;
   readonly messageId: string;
   readonly isDuplicate: boolean;
@@ -468,7 +456,7 @@ export interface AddressedInboundPort extends InboundPort {
   /**
    * Delivers a message to one instance regardless of keys, where the oldest wait on the channel takes it. It starts nothing.
    * @param callId restricts the waits to those of one called process, or of the root if it is 0
-   * @param whole the sender's whole request, by whose key a repeat is known.
+   * @param whole the sender's whole request, by whose key a repeat is known
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED if the instance does not wait on the channel
    */
   deliverTo(
@@ -483,10 +471,7 @@ export interface AddressedInboundPort extends InboundPort {
     /** Finds the instance that has taken the `dedup-key` which the channel would give this request. */
     holderOfOwnKey(whole: InboundDelivery): Promise<string | null>;
     /** Finds the instance that has already taken this request under its sender's key. It delivers nothing. */
-    receiverOf(
-      whole: InboundDelivery,
-      checkSender: () => void,
-    ): Promise<Pick<InboundOutcome, 'instanceId' | 'warning'> | null>;
+    receiverOf(whole: InboundDelivery, checkSender: () => void): Promise<string | null>;
   };
   /** Waits until the instance ends or fails, whatever it replies meanwhile. */
   awaitEnd(instanceId: string, holdMs: number, signal: AbortSignal): Promise<InstanceOutcome>;

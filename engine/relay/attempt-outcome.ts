@@ -4,8 +4,8 @@
  * A1 A failed attempt is repeated with backoff and jitter, until the call's `retry` or the operator's ceiling allows no more.
  * A2 An attempt that this replica could not make counts towards no limit, and neither does a free probe of a circuit.
  * A3 With `effect: once`, an attempt in doubt is the last one.
- * A4 A request in doubt is not sent after the lifetime of its key. If it heeds doubt, it is not sent to another address either.
- * A5 If a delivery heeds doubt, a refusal in doubt goes to a person, because a handler would take it for work not done.
+ * A4 A request in doubt is not sent after the lifetime of its key, or to another address.
+ * A5 Over HTTP, a refusal in doubt goes to a person, because a handler would take it for work not done.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { formatDuration } from '../../base/iso8601.ts';
@@ -66,7 +66,7 @@ const REDIRECTED =
   "an attempt may have had its effect, and the channel's bind may no longer lead to the service that knows its key, so a retry may do the work again";
 
 /** Tells whether an attempt in doubt may have gone to another address than the next one would. */
-export function isRedirected({ terms, doubtMs = null }: Delivery, address: Address | undefined): boolean {
+function isRedirected({ terms, doubtMs = null }: Delivery, address: Address | undefined): boolean {
   if (doubtMs === null || address === undefined || terms?.address === null) return false;
   return terms?.address === undefined ? address.isVariable : terms.address !== address.digest;
 }
@@ -78,12 +78,17 @@ export function withheldResultOf(delivery: Delivery, address?: Address): Deliver
   if (attempt > (retry?.maxAttempts ?? Infinity)) return { ...withheld, error: LOST, mayHaveArrived: true };
   if (terms?.isOnce === true && doubtMs !== null)
     return { ...withheld, error: UNJUDGED, mayHaveArrived: true };
-  if (terms?.heedsDoubt === true && isRedirected(delivery, address))
+  if (isRedirected(delivery, address))
     return { kind: 'refused', isWithheld: true, code: 'SUTRA.OUTBOX.ADDRESS_CHANGED', error: REDIRECTED };
   if (doubtMs === null || doubtMs < (terms?.keyLifetimeMs ?? Infinity)) return null;
   const lifetime = formatDuration(terms?.keyLifetimeMs ?? 0);
   const error = `an attempt may have had its effect, and the key-lifetime of ${lifetime} has passed since, so a retry may do the work again`;
   return { kind: 'refused', isWithheld: true, code: 'SUTRA.OUTBOX.KEY_EXPIRED', error };
+}
+
+/** Tells whether only a success or a conclusive refusal decides the delivery while an attempt is in doubt. That holds over HTTP. */
+export function heedsDoubt({ terms = null }: Delivery): boolean {
+  return terms !== null;
 }
 
 /** Tells whether this attempt or an earlier one may have had its effect. */
@@ -100,7 +105,7 @@ export function afterFailure(
 ): NextAttempt | GivingUp {
   const { attempt, terms, retry: own = null, freeAttempts = 0 } = delivery;
   const isInDoubt = isLeftInDoubt(delivery, failure);
-  const keepsKey = isInDoubt && terms?.heedsDoubt === true;
+  const keepsKey = isInDoubt && heedsDoubt(delivery);
   const giveUp = (code: string, error: string, mayBeHandled = false): GivingUp => ({
     kind: 'give-up',
     code,

@@ -72,7 +72,7 @@ function choose(found: readonly Candidate[], states: readonly GateState[], room:
 
 /** The row's own note may be from before an operator's retry, which counts the attempts anew. So it is always replaced. */
 async function withProbe(transaction: Connection, delivery: Delivery, state?: GateState): Promise<Delivery> {
-  if (state === undefined || delivery.terms?.hasFreeProbes !== true) return delivery;
+  if (state === undefined) return delivery;
   const probe = probeOf(state, delivery.attempt, delivery.probe);
   if (probe !== null) await markDeliveryProbe(transaction, delivery.id, probe);
   return { ...delivery, probe };

@@ -42,7 +42,7 @@ import {
   type ClaimRoom,
 } from '../store/outbox/delivery.ts';
 import { noteDeliveryAddress } from '../store/outbox/doubt.ts';
-import { isRedirected, withheldResultOf } from './attempt-outcome.ts';
+import { withheldResultOf } from './attempt-outcome.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { GatedClaims } from './gated-claims.ts';
@@ -240,11 +240,8 @@ export class NetworkPass implements DeliveryPass {
   }
 
   /** The address is stored before the request leaves, because this replica may die before it knows the outcome. */
-  async #noteAddress(delivery: Delivery, address: Address): Promise<boolean> {
-    const { runner, log } = this.#options;
-    const { id, attempt, channel } = delivery;
-    if (isRedirected(delivery, address)) log.warn('outbox.redirected-in-doubt', { deliveryId: id, channel });
-    return (await noteDeliveryAddress(runner, id, attempt, address.digest)) > 0;
+  async #noteAddress({ id, attempt }: Delivery, address: Address): Promise<boolean> {
+    return (await noteDeliveryAddress(this.#options.runner, id, attempt, address.digest)) > 0;
   }
 
   /** Awaits a write that the request needs. Returns false if it must not be sent now. If its row still exists, it becomes due again. */

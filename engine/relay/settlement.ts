@@ -27,7 +27,14 @@ import { clearDeliveryDoubt } from '../store/outbox/doubt.ts';
 import { deleteOutboxRows } from '../store/outbox/outbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
-import { afterFailure, isLeftInDoubt, outcomeOf, type GivingUp, type RetryRules } from './attempt-outcome.ts';
+import {
+  afterFailure,
+  heedsDoubt,
+  isLeftInDoubt,
+  outcomeOf,
+  type GivingUp,
+  type RetryRules,
+} from './attempt-outcome.ts';
 import { Batcher } from './batcher.ts';
 import { FailureLog } from './failure-log.ts';
 
@@ -102,9 +109,9 @@ export class Settlement {
 
   /** The turn that takes a failure reads the row before it is settled, so a saga's doubt is stored first. */
   async #noteDoubt(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
-    const { id, attempt, terms, expectsAnswer, doubtMs = null } = delivery;
+    const { id, attempt, expectsAnswer, doubtMs = null } = delivery;
     const { runner } = this.#options;
-    const isInDoubt = terms?.heedsDoubt === true ? isLeftInDoubt(delivery, failure) : failure.mayHaveArrived;
+    const isInDoubt = heedsDoubt(delivery) ? isLeftInDoubt(delivery, failure) : failure.mayHaveArrived;
     if (failure.isConclusive === true && doubtMs !== null) await clearDeliveryDoubt(runner, id, attempt);
     else if (isInDoubt === true && expectsAnswer) await markDeliveryInDoubt(runner, id);
   }

@@ -20,7 +20,7 @@ import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
 import { readDeliveryState } from '../store/queries/deliveries.ts';
-import { engineFailure, OUTCOME_UNKNOWN } from './attempt-outcome.ts';
+import { engineFailure } from './attempt-outcome.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 /** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
@@ -143,10 +143,9 @@ async function enterAnswer(
   }
 }
 
-/** If the instance is blocked or the call stays in doubt, only the incident can tell a person what the service did. */
+/** If the instance is blocked, only the incident can tell a person what the service did. */
 function failureOfRefusal({ code, message }: EngineError, { status }: RemoteResponse): DeliveryFailure {
   const withStatus = `the service answered ${String(status)}, but ${message}`;
-  if (code === 'SUTRA.CALL.OUTCOME_UNKNOWN') return engineFailure(withStatus, OUTCOME_UNKNOWN);
   return engineFailure(code === 'SUTRA.CORE.BLOCKED' ? withStatus : message, code);
 }
 

@@ -95,6 +95,7 @@ import * as orderedSubjects from './migrations/0092-ordered-subjects.ts';
 import * as olderRemovals from './migrations/0093-older-removals.ts';
 import * as format9 from './migrations/0094-format-9.ts';
 import * as runnableFiles from './migrations/0095-runnable-files.ts';
+import * as unhashedKeys from './migrations/0096-unhashed-keys.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -213,4 +214,5 @@ export const migrations: readonly Migration[] = [
   olderRemovals,
   format9,
   runnableFiles,
+  unhashedKeys,
 ];

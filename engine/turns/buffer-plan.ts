@@ -79,24 +79,19 @@ function echoesCall({ stimulus }: Target): boolean {
   return stimulus.kind === 'message' && stimulus.key !== null && isKeyOfCall(stimulus.key);
 }
 
-/**
- * Where a publication can go in one module: the waits with its key, and one start event of each process.
- * @param startsAlways the module's start events take every message, and its waits then get none
- */
+/** Where a publication can go in one module: the waits with its key, and one start event of each process. */
 export function publicationTargets(
   route: ChannelRoute,
   message: InboundMessage,
   correlationKey: string,
   budget: TurnBudget,
-  startsAlways: boolean,
 ): readonly (AliasTarget | StartTarget)[] {
   const replyTo = { channel: route.channel.name, dedupKey: message.dedupKey?.text ?? null };
   const starts = startTargets(route, matchStarts(route, message), message, replyTo).map((start) => {
-    if (correlationKey === '' || startsAlways) return start;
+    if (correlationKey === '') return start;
     const startKey = { name: `correlationKey:${start.processId}`, value: storableKey(correlationKey) };
     return { ...start, stimulus: { startKey, ...start.stimulus } };
   });
-  if (startsAlways && starts.length > 0) return starts;
   const waits = aliasTarget(route, message, budget, correlationKey);
   return waits === null ? starts : [waits, ...starts];
 }

@@ -31,7 +31,7 @@ export const intakeCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'An earlier message, start, signal or job has this idempotency key, but other content. It stands, and this one has had no effect. Up to edition 5 this is a warning.',
+      'An earlier message, start, signal or job has this idempotency key, but other content. It stands, and this one has had no effect.',
     remedy:
       'If this is other work, send it under a key of its own. A repeat must have the same body and time.',
   },
@@ -39,16 +39,9 @@ export const intakeCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'An earlier request has this idempotency key, and the engine cannot tell whether it had the same content. It stands, and this one has had no effect. Up to edition 5 this is a warning.',
+      'An earlier request has this idempotency key, and the engine cannot tell whether it had the same content. It stands, and this one has had no effect.',
     remedy:
       'Use a new key only if this is other work. To have repeats with secrets answered, set sutra.encryption.keys, or give each try the same Sutra-Submission-Id.',
-  },
-  'SUTRA.INBOUND.KEY_IGNORED': {
-    httpStatus: 409,
-    retry: 'never',
-    meaning:
-      'A warning: a Camunda 7 message has reached a waiting instance, and its idempotency key or dedup-key does not protect it from a repeat.',
-    remedy: 'Use edition 6, or send the message to its channel.',
   },
   'SUTRA.INBOUND.KEY_OF_REQUEST': {
     httpStatus: 422,

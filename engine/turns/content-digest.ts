@@ -5,14 +5,14 @@
  * K2 Whoever reads a digest can test guesses against it. So an unencrypted one leaves out the secrets that the model or the
  *    retention drops early. It names the others, and is cleared if its instance loses one of them (store/instances/inbox.ts).
  * K3 A stored digest names what it has left out, and a repeat is digested in the same way, whatever has been deployed since.
- * K4 A strict package refuses a request that may differ in such a value, unless it is another try of the same submission.
+ * K4 A request that may differ in such a value is refused, unless it is another try of the same submission.
+ * K5 A key that a release before 0.9.0 has stored without a digest takes any request for a repeat, as that release did.
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { HiddenFields } from '../deployments/hidden-inputs.ts';
-import type { KeyWarning } from '../ports/transport.ts';
-import { CLEARED_DIGEST } from '../store/instances/inbox.ts';
+import { CLEARED_DIGEST, UNHASHED } from '../store/instances/inbox.ts';
 import { hashValue } from './value-hash.ts';
 
 export interface KeyedValue {
@@ -36,8 +36,6 @@ interface Reading {
 export interface KeyContent extends KeyedValue {
   /** This text is stored with the key. */
   readonly digest: string;
-  /** Other content is refused. Otherwise it only gets a warning. */
-  readonly isStrict: boolean;
   /** The content is compared with an earlier one, but its digest is not stored. */
   readonly isOnlyCompared?: true;
   /** The key is the id of a webhook or of a broker's message, for which no digest is stored. */
@@ -68,31 +66,31 @@ interface DigestTerms extends Pick<KeyedValue, 'submissionId'> {
 const HASH_BYTES = 16;
 const HASH_LENGTH = 22;
 
-const DIFFERS: KeyWarning = {
+/** The reason to refuse a request. Its message never quotes either request. */
+export interface ContentMismatch {
+  readonly code: string;
+  readonly message: string;
+}
+
+const DIFFERS: ContentMismatch = {
   code: 'SUTRA.INBOUND.KEY_REUSED',
   message: 'An earlier request has this idempotency key and other content, so this one has had no effect.',
 };
 
-const NOT_COMPARED: KeyWarning = {
+const NOT_COMPARED: ContentMismatch = {
   code: 'SUTRA.INBOUND.CONTENT_NOT_COMPARED',
   message:
     'An earlier request with this idempotency key has arrived, so this one has had no effect. The two may differ in values that the engine cannot compare.',
 };
 
-/** The digest was erased or cleared, or never stored: by an earlier release, for a corrected dead letter or for a new query parameter. */
-const NOT_RECORDED: KeyWarning = {
+/** The digest was erased or cleared, or never stored, as for a corrected dead letter or for a new query parameter. */
+const NOT_RECORDED: ContentMismatch = {
   code: NOT_COMPARED.code,
   message:
     'An earlier request has this idempotency key, so this one has had no effect. The engine has no full record of its content.',
 };
 
-export const KEY_IGNORED: KeyWarning = {
-  code: 'SUTRA.INBOUND.KEY_IGNORED',
-  message:
-    'The message was delivered without regard to its idempotency key, so a repeat would be delivered again.',
-};
-
-export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets, isStrict: boolean): KeyContent {
+export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets): KeyContent {
   const { key, value, label, query, reading, submissionId } = keyed;
   const parameters = query && Object.keys(query);
   const { hash, omitted, covered } = hashOf(keyed, secrets, parameters);
@@ -102,11 +100,15 @@ export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets, isStrict
   const terms: DigestTerms = { ...ofBody, parameters, ...(covered !== null && { covered, submissionId }) };
   const termsJson = JSON.stringify(terms);
   const digest = termsJson === '{}' ? hash : hash + termsJson;
-  return { key, value, label, query, reading, submissionId, digest, isStrict };
+  return { key, value, label, query, reading, submissionId, digest };
 }
 
 /** Returns null for a true repeat. */
-export function compareContent(content: KeyContent, first: string | null | undefined): KeyWarning | null {
+export function compareContent(
+  content: KeyContent,
+  first: string | null | undefined,
+): ContentMismatch | null {
+  if (first === UNHASHED) return null;
   const { key, query = {}, reading, submissionId, digest } = content;
   if (first === null || first === undefined || first.startsWith(CLEARED_DIGEST)) {
     // A client that has made up a key for one call gives that key as its submission's id.
@@ -139,25 +141,20 @@ export function storedDigestOf(content: KeyContent | undefined): string | undefi
   return content?.isOnlyCompared === true ? undefined : content?.digest;
 }
 
-export function isOtherContent(warning: { readonly code: string } | null | undefined): boolean {
-  return warning?.code === DIFFERS.code;
+export function isOtherContent(refusal: { readonly code: string }): boolean {
+  return refusal.code === DIFFERS.code;
 }
 
 export function mayBeRepeat(refusal: { readonly code: string }): boolean {
   return refusal.code === NOT_COMPARED.code;
 }
 
-/**
- * Returns null if the request only gets the warning.
- * @param first names what the first request has led to
- */
+/** @param first names what the first request has led to */
 export function refusalOfContent(
-  content: KeyContent | undefined,
-  warning: KeyWarning | undefined,
+  { code, message }: ContentMismatch,
   first: Readonly<Record<string, string>>,
-): EngineError | null {
-  if (content?.isStrict !== true || warning === undefined) return null;
-  return new EngineError(warning.code, warning.message, { attributes: { ...first, retryable: false } });
+): EngineError {
+  return new EngineError(code, message, { attributes: { ...first, retryable: false } });
 }
 
 /** @param context the key, and whatever else decides how the bytes are read */

@@ -33,7 +33,6 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'outcomeUnknown',
   'undoSkipped',
   'nameMissing',
-  'variableMissing',
   'migrationWarning',
   'undoUnchanged',
   'cancelled',
@@ -63,7 +62,7 @@ export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 
 
 type CallEffect = Extract<
   Effect,
-  { readonly kind: 'callWithdrawn' | 'callInterrupted' | 'callIncident' | 'callMigrated' | 'callGuarded' }
+  { readonly kind: 'callWithdrawn' | 'callInterrupted' | 'callIncident' | 'callMigrated' }
 >;
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 
@@ -89,8 +88,6 @@ export class InstanceWork {
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** Earlier commits sent these calls, whose rows move to another deployment with the instance. The keys are idempotency keys. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
-  /** The idempotency keys of the calls that a migration has made heed doubt. */
-  guardedKeys: string[] | null = null;
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
   timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
@@ -215,7 +212,6 @@ export class InstanceWork {
       case 'callInterrupted':
       case 'callIncident':
       case 'callMigrated':
-      case 'callGuarded':
         this.#changeCall(effect, entries);
         return;
       case 'userTaskDone':
@@ -275,9 +271,6 @@ export class InstanceWork {
         return;
       case 'callMigrated':
         this.#migrateCall(effect);
-        return;
-      case 'callGuarded':
-        (this.guardedKeys ??= []).push(effect.idempotencyKey);
         return;
     }
   }

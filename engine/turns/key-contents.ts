@@ -8,7 +8,6 @@ import { QUERY_HEADER } from '../../base/http/channel-query.ts';
 import type { Settings } from '../../config/settings.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import { isContext, type Value } from '../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { http, local, transportKindOf } from '../../definitions/notations/channels/transports.ts';
@@ -32,7 +31,7 @@ import { moduleSecretsOf } from '../deployments/secret-sources.ts';
 import type { ProcessAddress } from '../deployments/start-points.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { InboundDelivery, InboundOutcome, KeyWarning } from '../ports/transport.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
 import { findInboxRows, type InboxKey } from '../store/instances/inbox.ts';
 import type { Log } from '../telemetry/observe.ts';
 import {
@@ -54,7 +53,7 @@ import type { SubmitTurn, TurnKey, TurnRequest } from './turn.ts';
 
 export interface KeyContentsOptions {
   readonly database: StatementRunner;
-  readonly deployments: Pick<DeploymentRegistry, 'live' | 'loadedModel' | 'route'>;
+  readonly deployments: Pick<DeploymentRegistry, 'live' | 'route'>;
   readonly settings: Pick<Settings, 'feel' | 'inbox' | 'instance'>;
   readonly log: Log;
 }
@@ -93,7 +92,7 @@ export class KeyContents {
     const inputs = [`channel ${channel.name}`, `channel ${ANY_MESSAGE}`] as const;
     const keyed = { key, value, label, query, reading, submissionId: submissionIdOf(headers) };
     const secrets = this.secretsOf(tenant, module, inputs, payload, [...beside, query ?? null]);
-    return keyContentOf(keyed, secrets, this.isStrict(deploymentId));
+    return keyContentOf(keyed, secrets);
   }
 
   /** Keys a message for one instance as if it had started one, because its repeat may find the instance that it has started. */
@@ -110,18 +109,15 @@ export class KeyContents {
   }
 
   /**
-   * Finds the instance of a strict package that has taken this message under its sender's key. Other content is no match,
+   * Finds the instance that has taken this message under its sender's key. Other content is no match,
    * because it may be meant for another module.
    * @param checkSender throws if the sender may not learn of that instance
    * @throws EngineError SUTRA.INBOUND.CONTENT_NOT_COMPARED
    */
-  async receiverOf(
-    delivery: InboundDelivery,
-    checkSender: () => void,
-  ): Promise<Pick<InboundOutcome, 'instanceId' | 'warning'> | null> {
+  async receiverOf(delivery: InboundDelivery, checkSender: () => void): Promise<string | null> {
     const { database, deployments } = this.#options;
     const route = deployments.route(delivery.tenant, delivery.module, delivery.channel);
-    if (route === undefined || !this.isStrict(route.deploymentId) || hasOwnKeys(route)) return null;
+    if (route === undefined || hasOwnKeys(route)) return null;
     const key = inboxKeyOf(route, headerKeyOf(route.channel, delivery.headers));
     const [first] = key === null ? [] : (await findInboxRows(database, [key], [])).rows;
     if (first === undefined) return null;
@@ -133,19 +129,17 @@ export class KeyContents {
       withKey(decodeMessage(route.channel, delivery), dedupKey),
     );
     if (content === undefined) return null;
-    const warning = compareContent(content, contentDigest);
-    if (warning === null) return { instanceId };
-    if (isOtherContent(warning)) return null;
-    const refusal = refusalOfContent(content, warning, { instanceId });
-    if (refusal !== null) throw refusal;
-    return { instanceId, warning };
+    const mismatch = compareContent(content, contentDigest);
+    if (mismatch === null) return instanceId;
+    if (isOtherContent(mismatch)) return null;
+    throw refusalOfContent(mismatch, { instanceId });
   }
 
-  /** Finds the instance of a strict package that has taken the `dedup-key` which it would give this message, unless a person has entered it. */
+  /** Finds the instance that has taken the `dedup-key` which it would give this message, unless a person has entered it. */
   async holderOfOwnKey(delivery: InboundDelivery): Promise<string | null> {
     const { database, deployments, settings } = this.#options;
     const route = deployments.route(delivery.tenant, delivery.module, delivery.channel);
-    if (route === undefined || !this.isStrict(route.deploymentId) || !hasOwnKeys(route)) return null;
+    if (route === undefined || !hasOwnKeys(route)) return null;
     let dedup: TurnKey | null;
     try {
       ({ dedup } = this.ofAddressed(route, delivery, new TurnBudget(databaseNowMs(), settings.feel)));
@@ -160,31 +154,17 @@ export class KeyContents {
     return rows.some(({ channel }) => channel === note?.channel) ? null : (rows[0]?.instanceId ?? null);
   }
 
-  /** A start of several processes is refused only if each of their packages asks for that. */
   ofStart(processes: readonly ProcessAddress[], keyed: KeyedValue): KeyContent {
     const all = processes.map(({ tenant, module, processId }) =>
       this.secretsOf(tenant, module, [`process ${processId}`], keyed.value),
     );
     const omitted = joinFields(all.map((each) => each.omitted));
     const covered = joinFields(all.map((each) => each.covered));
-    const isStrict = processes.every(({ deploymentId }) => this.isStrict(deploymentId));
-    return keyContentOf(
-      keyed,
-      { omitted, covered, holders: all.flatMap(({ holders }) => holders) },
-      isStrict,
-    );
+    return keyContentOf(keyed, { omitted, covered, holders: all.flatMap(({ holders }) => holders) });
   }
 
-  /** A signal is for all packages of its tenant, so it is refused only if each of them asks for that. */
   ofSignal(tenant: string, keyed: KeyedValue): KeyContent {
-    const packages = this.#options.deployments
-      .live()
-      .filter(
-        ({ state, generatedFor, model }) =>
-          state === 'active' && !generatedFor && model.identity.tenant === tenant,
-      );
-    const isStrict = packages.length > 0 && packages.every(({ id }) => this.isStrict(id));
-    return keyContentOf(keyed, this.secretsOf(tenant, null, ['signal'], keyed.value), isStrict);
+    return keyContentOf(keyed, this.secretsOf(tenant, null, ['signal'], keyed.value));
   }
 
   /** Wraps `submit`, because queued and buffered messages have no sender who would get the answer. */
@@ -193,29 +173,17 @@ export class KeyContents {
       const { content, dedup } = request;
       if (content === undefined || dedup === null) return submit(request);
       return submit(request).then((answer) => {
-        if (answer.kind === 'duplicate') this.log(dedup, answer.warning, { instanceId: answer.instanceId });
-        if (answer.kind === 'buffered') this.log(dedup, answer.warning, { messageId: answer.messageId });
-        if (answer.kind === 'refused') this.log(dedup, answer.error, { isRefused: true });
+        if (answer.kind === 'refused') this.log(dedup, answer.error);
         return answer;
       });
     };
   }
 
   /** The key is not logged, because it may name a person. */
-  log(
-    { tenant, module, channel }: Omit<InboxKey, 'dedupKey'>,
-    warning: KeyWarning | undefined,
-    more: Readonly<Record<string, string | boolean>>,
-  ): void {
+  log({ tenant, module, channel }: Omit<InboxKey, 'dedupKey'>, refusal: EngineError): void {
     const { log } = this.#options;
-    if (isOtherContent(warning)) log.warn('key.content-differs', { tenant, module, channel, ...more });
-    else if (warning !== undefined && mayBeRepeat(warning))
-      log.warn('key.content-not-compared', { tenant, module, channel, ...more });
-  }
-
-  isStrict(deploymentId: string): boolean {
-    const model = this.#options.deployments.loadedModel(deploymentId);
-    return model !== undefined && hasBehaviour(model, 'one-content-for-a-key');
+    if (isOtherContent(refusal)) log.warn('key.content-differs', { tenant, module, channel });
+    else if (mayBeRepeat(refusal)) log.warn('key.content-not-compared', { tenant, module, channel });
   }
 
   /**

@@ -28,27 +28,10 @@ export interface TurnPreview {
   /** Data stores with records that would be written. */
   readonly stores: readonly string[];
   readonly deadJoins: readonly string[];
-  readonly missingVariables?: readonly MissingVariable[];
   readonly warnings?: readonly string[];
   readonly notes?: readonly MigrationNote[];
   /** Everything else that would change. */
   readonly changes: readonly Change[];
-}
-
-/** An element of a migrated instance will read this variable, which the instance cannot have. */
-export interface MissingVariable {
-  readonly name: string;
-  readonly elementId: string | null;
-}
-
-/** Returns the field `missingVariables` of an answer, or no field if none is missing. */
-export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview, 'missingVariables'> {
-  const missingVariables = effects.flatMap((effect) =>
-    effect.kind === 'history' && effect.event === 'variableMissing'
-      ? [{ name: String(effect.detail['name']), elementId: effect.elementId }]
-      : [],
-  );
-  return missingVariables.length === 0 ? {} : { missingVariables };
 }
 
 /** The details of a cancellation's history entry that list undo steps, each with its warning. */
@@ -130,7 +113,6 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'overwrites',
   'overtakenBelow',
   'timerBelow',
-  'hasAnsweredStart',
   'trace',
   'ends',
 ]);
@@ -166,7 +148,6 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
       ...new Set(effects.flatMap((effect) => (effect.kind === 'recordWritten' ? [effect.store] : []))),
     ],
     deadJoins,
-    ...missingVariablesIn(effects),
     ...warningsIn(effects),
     ...notesIn(effects),
     changes: [

@@ -9,7 +9,7 @@ import type { EngineError } from '../../base/engine-error.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
-import type { KeyWarning, PlaceInSequence } from '../ports/transport.ts';
+import type { PlaceInSequence } from '../ports/transport.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -78,7 +78,7 @@ export interface CallFailure {
   readonly message: string;
   /** A delivery with attempts of its own has been given up, so a handler may take the failure as it takes a task's. */
   readonly isTerminal?: true;
-  /** The request may have had its effect. A call that heeds doubt must not be repeated under a new key. */
+  /** The request may have had its effect. A call over HTTP must then not be repeated under a new key. */
   readonly isInDoubt?: true;
 }
 
@@ -264,7 +264,6 @@ export interface BufferedAnswer {
   readonly messageId: string;
   /** The buffer already held the message. */
   readonly isDuplicate: boolean;
-  readonly warning?: KeyWarning;
 }
 
 export type TurnAnswer =
@@ -280,7 +279,6 @@ export type TurnAnswer =
       readonly kind: 'duplicate';
       readonly instanceId: string;
       readonly key: InboxKey | null;
-      readonly warning?: KeyWarning;
       readonly task: TaskFacts | null;
     }
   /** A receipt says that this very completion was accepted before. */

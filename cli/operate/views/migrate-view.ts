@@ -1,7 +1,7 @@
 /** Shows what a migration would do to each instance, or what prevents it, so that the operator can decide. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../../client/row.ts';
-import { inWords, isUnknown, missingVariablesOf, type ChangeResult } from '../changes.ts';
+import { inWords, isUnknown, type ChangeResult } from '../changes.ts';
 import { formatTable, onOneLine, type Column } from '../table.ts';
 import { furtherEffects } from './move-view.ts';
 
@@ -71,7 +71,6 @@ function effectsOf(preview: Row): readonly string[] {
   const failure = rowOf(preview, 'failure');
   return [
     ...(failure === null ? [] : [`failed at ${shown(failure, 'elementId')}: ${shown(failure, 'code')}`]),
-    ...missingVariablesOf(preview),
     ...(warningCount === 0 ? [] : [inWords(warningCount, 'warning')]),
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),

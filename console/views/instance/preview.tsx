@@ -61,13 +61,7 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
 
 function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
   const list = (items: readonly string[]) => items.length > 0 && [...new Set(items)].join(', ');
-  const { failure, deadJoins, missingVariables = [] } = preview;
-  const warnings = [
-    ...missingVariables.map(
-      ({ name, elementId }) => `${nameOf(elementId)} reads ${name}, which the instance lacks`,
-    ),
-    ...(preview.warnings ?? []),
-  ];
+  const { failure, deadJoins, warnings = [] } = preview;
   return (
     <>
       <Facts

@@ -56,7 +56,7 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
     if (isRemote && next !== undefined && channel.direction !== 'inbound')
       for (const request of steps.requestsOn(name)) {
         add('connector', request, requestChanges(channel, next));
-        add('repeat', request, repeatChanges(before, channel, next, request.isAnswered));
+        add('repeat', request, repeatChanges(channel, next, request.isAnswered));
       }
     const stopsReceiving =
       waits.length > 0 && channel.direction !== 'outbound' && next?.direction === 'outbound';

@@ -6,7 +6,7 @@ import {
 } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { defaultKeyLifetimeMs } from '../../model/connector.ts';
-import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
+import type { ChannelDefinition } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { repeatsInDoubt } from '../calls/doubtful-requests.ts';
@@ -73,12 +73,11 @@ export function requestChanges(old: ChannelDefinition, next: ChannelDefinition):
 }
 
 export function repeatChanges(
-  before: PackageModel,
   old: ChannelDefinition,
   next: ChannelDefinition,
   isCall: boolean,
 ): readonly Mismatch[] {
-  const lifetimeMs = old.keyLifetimeMs ?? defaultKeyLifetimeMs(before, isCall) ?? Infinity;
+  const lifetimeMs = old.keyLifetimeMs ?? defaultKeyLifetimeMs(isCall) ?? Infinity;
   return differences([
     old.effect !== 'once' && next.effect === 'once' && '"effect: once" applies only to the new version',
     repeatsInDoubt(old) &&

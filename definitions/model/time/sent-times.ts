@@ -5,5 +5,5 @@ import type { Rules } from '../rules.ts';
 
 /** @param rules undefined if the process cannot be read */
 export function withSentTimes<Given extends Value>(rules: Rules | undefined, value: Given): Given {
-  return rules?.sendsOffsets === true && !rules.isOfOtherEngine ? withOffsets(value) : value;
+  return rules?.isOfOtherEngine === false ? withOffsets(value) : value;
 }

@@ -2,7 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
-import type { KeyWarning, PlaceInSequence } from '../../ports/transport.ts';
+import type { PlaceInSequence } from '../../ports/transport.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { KeyContent } from '../../turns/content-digest.ts';
@@ -45,7 +45,7 @@ export type AppliedTurn =
       readonly instanceIds: readonly string[];
       readonly callId?: number | undefined;
     }
-  | { readonly kind: 'duplicate'; readonly instanceId: string; readonly warning?: KeyWarning }
+  | { readonly kind: 'duplicate'; readonly instanceId: string }
   | BufferedAnswer
   | { readonly kind: 'previewed'; readonly turn: DryTurn }
   | { readonly kind: 'busy' }
@@ -69,7 +69,7 @@ export type Attempt =
 export interface TurnSteps {
   /** Applies the turn by the rules of its channel. */
   route(turn: ReadyTurn): AppliedTurn;
-  /** Adds a warning to the answer of a duplicate that has other content, or turns it into a refusal. */
+  /** Turns the answer of a duplicate into a refusal if it may have other content. */
   compare(turn: ReadyTurn, answer: AppliedTurn): AppliedTurn;
   attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt;
   commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn;

@@ -20,7 +20,7 @@ export class RepeatedKeys {
     this.#known = known;
   }
 
-  /** Returns the turn's answer, with a warning or as a refusal if the turn is no true repeat. */
+  /** Returns the turn's answer, or a refusal if the turn is no true repeat. */
   check({ dedup, content }: ReadyTurn, answer: AppliedTurn): AppliedTurn {
     if (content === undefined || dedup === null) return answer;
     const text = inboxText(dedup);
@@ -34,12 +34,11 @@ export class RepeatedKeys {
       answer.kind === 'duplicate'
         ? (this.#known.recordedDigests.get(text) ?? this.#applied.get(text))
         : this.#bufferedDigest(text, answer.messageId);
-    const warning = compareContent(content, first);
-    if (warning === null) return answer;
+    const mismatch = compareContent(content, first);
+    if (mismatch === null) return answer;
     const named =
       answer.kind === 'duplicate' ? { instanceId: answer.instanceId } : { messageId: answer.messageId };
-    const error = refusalOfContent(content, warning, named);
-    return error === null ? { ...answer, warning } : { kind: 'refused', error };
+    return { kind: 'refused', error: refusalOfContent(mismatch, named) };
   }
 
   /** An expired message may have passed its key on to one of this batch. */

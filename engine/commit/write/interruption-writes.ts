@@ -65,7 +65,6 @@ function incidentsOf(
 }
 
 function causeOf({ state, hasDoubtfulResult }: InterruptedCall): CallIncident['cause'] {
-  if (state === 'awaited') return 'overdue';
   if (state === 'succeeded') return 'not-undone';
   return hasDoubtfulResult === true ? 'doubtful-result' : 'no-report';
 }

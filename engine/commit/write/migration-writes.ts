@@ -1,5 +1,4 @@
 /** A batch's writes for migrated instances, apart from the instance rows themselves. */
-import { DEFAULT_KEY_LIFETIME_MS } from '../../../definitions/model/connector.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
@@ -10,7 +9,7 @@ import {
   moveInstanceIncidents,
   type MigratedCall,
 } from '../../store/instances/migrated-instances.ts';
-import { adoptChannelTerms, guardDeliveries } from '../../store/outbox/stricter-terms.ts';
+import { adoptChannelTerms } from '../../store/outbox/stricter-terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { migratedTermsOf } from './delivery-terms.ts';
 import { terminalPolicyOf } from './outbox-row.ts';
@@ -56,9 +55,9 @@ export function writeMigrations(
   return { writes, fetchable };
 }
 
-function isMigrated({ readSnapshot, origin, migratedCalls: calls, guardedKeys }: InstanceWork): boolean {
+function isMigrated({ readSnapshot, origin, migratedCalls: calls }: InstanceWork): boolean {
   // An instance that migrates twice in one batch may be back at its first deployment.
-  if (calls !== null || guardedKeys !== null) return true;
+  if (calls !== null) return true;
   return readSnapshot !== null && readSnapshot.deploymentId !== origin.deploymentId;
 }
 
@@ -75,12 +74,7 @@ function tightenTerms(
     const model = models.get(deploymentId);
     return model ? migratedTermsOf(model).map((each) => ({ instanceId, module, ...each })) : [];
   });
-  const keys = works.flatMap(({ guardedKeys }) => guardedKeys ?? []);
-  const instanceIds = works.map(({ origin }) => origin.id);
-  const writes: Promise<unknown>[] = [];
-  if (terms.length > 0) writes.push(adoptChannelTerms(runner, terms));
-  if (keys.length > 0) writes.push(guardDeliveries(runner, instanceIds, keys, DEFAULT_KEY_LIFETIME_MS));
-  return writes;
+  return terms.length === 0 ? [] : [adoptChannelTerms(runner, terms)];
 }
 
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {

@@ -2,10 +2,8 @@
 import { markedLike, newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import {
   channelOfTask,
-  type ChannelDefinition,
   type PackageModel,
   type TaskPolicy,
 } from '../../../definitions/model/package-model.ts';
@@ -41,7 +39,8 @@ export function outboxRows(
   services: Pick<ServiceCatalog, 'ofChannel'>,
 ): OutboxRowOf {
   return (origin, send, model, values) => {
-    const channel = (send.registeredName === null ? channelOfTask : channelOfFunction)(model, send.channel);
+    const channel =
+      send.registeredName === null ? channelOfTask(model, send.channel) : model?.channels.get(send.channel);
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined)
@@ -65,8 +64,7 @@ export function outboxRows(
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
     const counted = send.hasSecrets ? { hasSecrets: true, quotedCount: send.quotedCount, ...keyed } : keyed;
-    const ruled =
-      transport === http.name ? { terms: deliveryTermsOf(send, channel, model), ...counted } : counted;
+    const ruled = transport === http.name ? { terms: deliveryTermsOf(send, channel), ...counted } : counted;
     const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;
     return {
       id: markedLike(origin.id, newId()),
@@ -100,10 +98,6 @@ export function outboxRows(
 /** Nobody waits for a send over HTTP, so it is repeated until it arrives, whatever its service says. */
 function followsService({ expectsAnswer }: SendEffect, transport: string): boolean {
   return expectsAnswer || transport === pull.name;
-}
-
-function channelOfFunction(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
-  return hasBehaviour(model, 'registered-task-options') ? model?.channels.get(name) : undefined;
 }
 
 /** A call's terms override its channel's, which override the edition's and the service's. Returns undefined for a task without a contract. */

@@ -9,7 +9,7 @@ import type { Behaviour } from './behaviour.ts';
 export const userTask: Behaviour<UserTask> = {
   enter(step, token, node) {
     const task = userTaskFacts(step, token, node);
-    requirePeople(step, token, node, task);
+    requirePeople(token, node, task);
     waitForPerson(step, token, 'user-task', task);
     if (node.source !== null) waitForMessage(step, token, node.id, node.source, node.aliases);
     if (node.listeners !== undefined) createWithListeners(step, token);

@@ -10,7 +10,7 @@
  * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.
  *    That is no doubt, unless a timer has fired while it waited, or an operator has given up waiting.
  * D5 A call that still waits joins them if a path beside it could repeat it (overtaken-calls.ts).
- * D6 A migration adds the calls that have ended under rules which kept no doubt (migration/earlier-doubts.ts).
+ * D6 A migration adds the ended calls that only read, if the new version gives them `effect: once` (migration/earlier-doubts.ts).
  */
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -224,7 +224,7 @@ export function digestOf({ headers, body }: SentRequest, channel: ChannelDefinit
   return sha256(`${target} ${content}`).toString('hex', 0, 4);
 }
 
-/** Stands for the digest of a request from before a migration, which may equal any request to the same `bind`. */
+/** Stands for the digest of a request that was sent without one, which may equal any request to the same `bind`. */
 export function unknownDigestOf(channel: ChannelDefinition | undefined): string {
   return `?${sha256(channel?.bind ?? '').toString('hex', 0, 4)}`;
 }

@@ -139,8 +139,7 @@ export function callersUpToHandler(call: LiveToken): readonly LiveToken[] | null
   let outlivesFlow = false;
   for (let token = call; ;) {
     const finish = finishAt(token.scope.graph, token.elementId, outlivesFlow);
-    if (finish?.hasHandler === true)
-      return token.scope.graph.process.rules.undoesInterruptedCalls ? callers : null;
+    if (finish?.hasHandler === true) return callers;
     const flow = processScopeOf(token.scope);
     if (finish === null || flow.owner === null || !isUndoneByCaller(flow)) return null;
     const path = [...flow.tokens].find((each) => isInside(token, each)) ?? token;

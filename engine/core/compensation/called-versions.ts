@@ -37,7 +37,7 @@ export function calledVersions(
 }
 
 /** @throws NeedsCalledDeployments */
-export function calledDeploymentsOf(context: AdvanceContext): readonly string[] {
+function calledDeploymentsOf(context: AdvanceContext): readonly string[] {
   const ids = context.calledDeployments === undefined ? [] : context.calledDeployments();
   if (ids === undefined) throw new NeedsCalledDeployments();
   return ids;

@@ -18,7 +18,7 @@ import type { CompensationThrow } from '../../../definitions/model/compensation.
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { callIdsIn } from '../state/interrupted-call-book.ts';
-import { hasIncident, type InterruptedCall } from '../state/interrupted-call.ts';
+import type { InterruptedCall } from '../state/interrupted-call.ts';
 import { addChild, isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -272,22 +272,15 @@ function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefin
 
 /** Drops the calls that need no undoing. Returns the index of the next group, or -1 if none may run now (H4). */
 function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
-  const awaited = interruptedCallsOf(step, runner).filter(({ state }) => state === 'awaited');
-  for (const call of awaited)
-    if (call.overdue === 'noted') step.interruptedCalls?.set({ ...call, overdue: 'reported' });
-  if (awaited.length > 0) return -1;
-  const asksOperator = runner.scope.graph.rules.asksAboutUnknownOutcomes;
+  if (interruptedCallsOf(step, runner).some(({ state }) => state === 'awaited')) return -1;
   let newestUnknownId = 0;
   for (const group of groups.splice(0)) {
     const call = callOf(step, group);
-    if (call === undefined || call.state === 'succeeded') groups.push(group);
-    else if (call.state === 'failed') continue;
-    else if (asksOperator || hasIncident(call)) {
-      if (asksOperator) step.interruptedCalls?.set({ ...call, state: 'incident' });
-      newestUnknownId = Math.max(newestUnknownId, call.id);
-      groups.push(group);
-    } else
-      step.historyIn(runner.scope, 'undoSkipped', call.elementId, { idempotencyKey: call.idempotencyKey });
+    if (call?.state === 'failed') continue;
+    groups.push(group);
+    if (call === undefined || call.state === 'succeeded') continue;
+    step.interruptedCalls?.set({ ...call, state: 'incident' });
+    newestUnknownId = Math.max(newestUnknownId, call.id);
   }
   return groups.findLastIndex(
     (group) =>

@@ -54,7 +54,7 @@ export function keepInterruptedCall(
   const { id, elementId, idempotencyKey, channel, requestChannel, aliases, kept } = wait;
   const request = stateOf(step, idempotencyKey) ?? acceptedRequest(step, token);
   const { busyUntilMs } = request;
-  if (busyUntilMs === null && kept === undefined && !isOutcomeUnknown(token.scope, request)) {
+  if (busyUntilMs === null && kept === undefined && !isOutcomeUnknown(request)) {
     noteSkipped(step, token.scope, wait, request);
     return;
   }
@@ -95,17 +95,16 @@ export function keepFailedAttempt(step: Step, token: LiveToken, doubt: Doubt | u
 
 /** Settles an awaited call whose request has ended without a result. */
 export function settleWithoutResult(step: Step, call: InterruptedCall, request: RequestState): void {
-  const scope = scopeOfCall(step, call);
   if (request.doubt === 'result-after-stop') settleDoubtful(step, call);
-  else if (isOutcomeUnknown(scope, request)) settleCall(step, call, 'unknown');
+  else if (isOutcomeUnknown(request)) settleCall(step, call, 'unknown');
   else {
     settleCall(step, call, 'failed');
-    noteSkipped(step, scope, call, request);
+    noteSkipped(step, scopeOfCall(step, call), call, request);
   }
 }
 
-function isOutcomeUnknown({ graph }: LiveScope, { isInDoubt, doubt }: RequestState): boolean {
-  return isInDoubt || (doubt === 'unanswered' && graph.rules.doubtsUnansweredAttempts);
+function isOutcomeUnknown({ isInDoubt, doubt }: RequestState): boolean {
+  return isInDoubt || doubt === 'unanswered';
 }
 
 /** A doubt that is too weak to hold up compensation still leaves a trace. */
@@ -126,14 +125,6 @@ export function requestOf({ context }: Step, idempotencyKey: string): RequestSta
   const request = context.requestOf === undefined ? NOT_BEGUN : context.requestOf(idempotencyKey);
   if (request === undefined) throw new NeedsRequests();
   return request;
-}
-
-/**
- * Tells whether the result of a handler that has seen its deadline pass has overtaken the call's timer. The result must then wait
- * for that timer, because the process must not go on with work that the handler may have undone.
- */
-export function overtakesTimeout({ scope, waits }: LiveToken): boolean {
-  return waits.some(isCallTimeout) && !scope.graph.rules.undoesResultsAfterStop;
 }
 
 function isCallTimeout(wait: Wait): boolean {
@@ -247,21 +238,11 @@ function settleDoubtful(step: Step, call: InterruptedCall): void {
   else step.interruptedCalls?.set(doubtful);
 }
 
-/**
- * Settles an interrupted call with its late result. A person must decide if the model's expressions fail on that result.
- * @param isAfterStop the handler may have seen the stop. Release 0.3.0 told such a handler to undo its own work.
- */
-export function takeLateResult(
-  step: Step,
-  call: InterruptedCall,
-  message: InboundMessage,
-  isAfterStop = false,
-): void {
-  const isDoubtful = isAfterStop && !scopeOfCall(step, call).graph.rules.undoesResultsAfterStop;
+/** Settles an interrupted call with its late result. A person must decide if the model's expressions fail on that result. */
+export function takeLateResult(step: Step, call: InterruptedCall, message: InboundMessage): void {
   try {
     const result = variablesOfResult(step, call, message);
     if (result === null) settleCall(step, call, 'failed');
-    else if (isDoubtful) settleDoubtful(step, call);
     else settleCall(step, call, 'succeeded', result);
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;

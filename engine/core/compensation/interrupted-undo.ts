@@ -62,8 +62,8 @@ function noteRunner(step: Step, runner: LiveToken): void {
   });
 }
 
-function isSaga({ rules, hasNestedCompensation, undoVariables }: Graph): boolean {
-  return rules.reportsInterruptedUndo && (hasNestedCompensation || undoVariables.snapshots.size > 0);
+function isSaga({ hasNestedCompensation, undoVariables }: Graph): boolean {
+  return hasNestedCompensation || undoVariables.snapshots.size > 0;
 }
 
 function isAtWork({ state, childScopes }: LiveToken): boolean {

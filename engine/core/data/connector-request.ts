@@ -33,10 +33,7 @@ type Compute = (part: Computed) => Value;
 
 /** The step that makes a message, or the engine for the notice of an incident. */
 export interface Author {
-  readonly rules: Pick<
-    LiveScope['graph']['rules'],
-    'isOfOtherEngine' | 'refusesUnencodableText' | 'refusesUnwritableBodies'
-  >;
+  readonly isOfOtherEngine: boolean;
   /** @throws ElementFailure */
   evaluate(expression: CompiledExpression, find: VariableLookup): Value;
   /** Prepares a value that leaves the engine. */
@@ -47,7 +44,7 @@ export interface Author {
 export function authorAt(step: Step, scope: LiveScope, sentValues?: Set<Value>): Author {
   const site = siteOf(scope, (step.running ?? scope).elementId);
   return {
-    rules: scope.graph.rules,
+    isOfOtherEngine: scope.graph.rules.isOfOtherEngine,
     evaluate: (expression, find) => evaluateOver(step, site, expression, find),
     sent: (value) => {
       sentValues?.add(value);
@@ -62,7 +59,7 @@ export function computeOver(author: Author, input: Value): Compute {
     const own = isContext(input) ? ownProperty(input, name) : undefined;
     if (own !== undefined) return own;
     if (name === 'payload') return input;
-    return builtinsOf.standard.has(name) || author.rules.isOfOtherEngine ? undefined : null;
+    return builtinsOf.standard.has(name) || author.isOfOtherEngine ? undefined : null;
   };
   return (part) => (typeof part === 'string' ? part : author.evaluate(part, find));
 }

@@ -19,7 +19,6 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { recordDecision, type EvaluatedDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
-import { reportFailure } from './failed-expressions.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
@@ -74,7 +73,6 @@ export function decide(
   const failures = new Failures(stopsAtFailures(rules));
   try {
     const value = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
-    if (failures.first !== null) reportFailure(step, token, causeOf(decision, failures.first));
     noteCutsOfDecision(step, token, decision, { readNames, lookup }, value);
     return (result = value);
   } finally {

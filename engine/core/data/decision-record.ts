@@ -45,11 +45,6 @@ export function recordDecision(
 ): void {
   if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
   const { decision, deploymentId, result } = evaluated;
-  const facts = { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld: null };
-  if (!token.scope.graph.rules.recordsDecisionValues) {
-    step.historyOf(token.scope, 'decided', token.elementId, facts, {});
-    return;
-  }
   const inputs = decision.inputs.map(({ name }) => ({ name, value: evaluated.lookup(name) ?? null }));
   const steps = evaluated.steps.map(stepRecord);
   const audit = DecisionAudit.at(token.scope, node.params);
@@ -58,7 +53,7 @@ export function recordDecision(
     token.scope,
     'decided',
     token.elementId,
-    { ...facts, withheld },
+    { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld },
     {
       inputs: inputs.map(({ name, value }) => ({
         name,

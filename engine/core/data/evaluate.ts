@@ -134,19 +134,13 @@ export function evaluateOver(
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
   const calls = callResultsAt(site);
   const value = compute(step, expression, find, undefined, failures, calls?.note);
-  judge(step, site, expression, failures);
+  toleratedCause(expression, failures);
   noteCutsOfExpression(step, site, expression, find, value, calls);
   return value;
 }
 
 function callResultsAt({ scope }: Site): CallResults | null {
   return scope.writes.hasSecrets ? new CallResults() : null;
-}
-
-/** @throws ElementFailure if a part of the expression could not be computed, and that is fatal */
-function judge(step: Step, site: Site, expression: CompiledExpression, failures: Failures): void {
-  const cause = toleratedCause(expression, failures);
-  if (cause !== null) reportFailure(step, site, cause);
 }
 
 /** Explains the first failure, or returns null if there was none. @throws ElementFailure if it is fatal */
@@ -230,7 +224,7 @@ export function decides(
 }
 
 /**
- * Whether a condition is true. Null counts as false, unless the package has `strict-conditions`.
+ * Whether a condition is true. Null fails the step, or counts as false with `strict-conditions: false`.
  * @param ownerId the element that has the condition, which a failure's message names
  */
 export function holds(
@@ -273,7 +267,7 @@ export function wantsRun(step: Step, token: LiveToken, loop: StandardLoop, loopC
   return holds(step, token, loop.condition, ownerId, names);
 }
 
-/** @throws ElementFailure if the condition gives null in a package with `strict-conditions` */
+/** @throws ElementFailure if the condition gives null, unless the package has `strict-conditions: false` */
 function evaluateCondition(
   step: Step,
   site: Site,
@@ -289,7 +283,8 @@ function evaluateCondition(
   };
   const value = compute(step, condition, find, onWarning, failures);
   if (value !== null) {
-    judge(step, site, condition, failures);
+    const tolerated = toleratedCause(condition, failures);
+    if (tolerated !== null) reportFailure(step, site, tolerated);
     return value;
   }
   if (!site.scope.graph.rules.stopsAtNullConditions) {

@@ -1,4 +1,4 @@
-/** Reports a value that could not be computed, where the rules let its step go on. */
+/** Reports a part of a condition that could not be computed, where `strict-conditions: false` lets its step go on. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

@@ -85,10 +85,9 @@ function contentsSize({ scopes, tokens, waits, compensations }: Snapshot | Part)
     if ('locals' in wait) size += memorySize(wait.locals);
   }
   for (const { variables } of scopes) size += memorySize(variables);
-  for (const { loop, compensating, heldReplies, caught, message } of tokens) {
+  for (const { loop, compensating, caught, message } of tokens) {
     if (message !== undefined) size += memorySize(message);
     if (caught !== undefined) size += memorySize(caught);
-    if (heldReplies !== undefined) size += memorySize(heldReplies);
     if (loop !== undefined)
       size += itemsSize(loop) + memorySize(loop.outputs) + memorySize(loop.earlierOutputs);
     if (loop?.sharedInputs !== undefined) size += memorySize(loop.sharedInputs);

@@ -65,7 +65,7 @@ export function messageOn(
   // The channel's expressions have seen the zones, so that they can compute with them.
   const body = author.sent(message.body);
   if (body !== message.body) message = { ...message, body };
-  const content = serialiseBody(author, message, channel, channel?.csv);
+  const content = serialiseBody(message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }
 
@@ -78,7 +78,7 @@ export function verbatimOn(channel: ChannelDefinition | undefined, { contentType
 }
 
 /** Serialises a reply that names a content type, with the charset and CSV options of the channel that received the request. @throws ElementFailure */
-export function replyContent({ before, context }: Step, scope: LiveScope, given: Content): Content {
+export function replyContent({ before, context }: Step, given: Content): Content {
   if (given.contentType === null) return given;
   const channel =
     before.replyTo === null ? undefined : context.channels?.outgoingOf?.(before.replyTo.channel);
@@ -88,7 +88,6 @@ export function replyContent({ before, context }: Step, scope: LiveScope, given:
     isContext(row) && Object.keys(row).every((name) => csv?.columns?.names.includes(name));
   const isSameTable = Array.isArray(given.body) ? given.body.every(isOfRequest) : isOfRequest(given.body);
   return serialiseBody(
-    scope.graph,
     given,
     channel,
     !csv || isSameTable ? csv : { ...csv, columns: null, hasHeader: true },
@@ -109,7 +108,6 @@ function ownCharset(body: Value): string | null {
 
 /** Serialises the body for its content type. @throws ElementFailure if the body cannot be written in that format */
 function serialiseBody(
-  { rules }: Pick<Author, 'rules'>,
   given: Content,
   channel: ChannelDefinition | undefined,
   csv: CsvOptions | undefined,
@@ -128,13 +126,12 @@ function serialiseBody(
       channel?.charset !== undefined ||
       declared !== null ||
       transportKindOf(channel)?.broker?.place === 'folder';
-    const isChecked = isFixed && charset !== null && charset !== 'utf-8' && rules.refusesUnencodableText;
+    const isChecked = isFixed && charset !== null && charset !== 'utf-8';
     if (isChecked && typeof body === 'string' && encodeIn(body, charset) === null)
       throw new FormatError(`it has a character that ${charset} lacks`);
     return { contentType, body };
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
-    if (!rules.refusesUnwritableBodies) return given;
     const name = format === 'csv' || format === 'xml' ? format.toUpperCase() : given.contentType;
     throw new ElementFailure(
       'SUTRA.CORE.BODY_UNWRITABLE',

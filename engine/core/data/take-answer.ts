@@ -19,14 +19,10 @@ export function namesReadAfterAnswer({ throws, data }: ServiceTask): readonly st
   return [...throws.map(({ when }) => when), ...sources].flatMap(({ names }) => names);
 }
 
-/**
- * Names the variables from which the token's step reads its answer, or those that `answer` would overwrite, each with its scope.
- * There are none under rules that would not undo a result which is interrupted while it waits for such a variable.
- */
+/** Names the variables from which the token's step reads its answer, or those that `answer` would overwrite, each with its scope. */
 export function placesOfAnswer({ scope, elementId }: LiveToken, answer?: Value): readonly string[] {
   const node = scope.graph.node(elementId);
-  if (node.kind !== 'serviceTask' || node.dropsAnswer === true || !scope.graph.rules.undoesInterruptedCalls)
-    return [];
+  if (node.kind !== 'serviceTask' || node.dropsAnswer === true) return [];
   const merged =
     answer === undefined ? namesReadAfterAnswer(node) : Object.keys(isContext(answer) ? answer : {});
   const names = node.outputVariable === null ? merged : [node.outputVariable];

@@ -82,11 +82,10 @@ export function userTaskFacts(
 }
 
 /** A task for nobody is in no inbox, so its instance would look healthy and wait for ever. @throws ElementFailure */
-export function requirePeople(step: Step, { scope }: Site, node: UserTask, task: UserTaskFacts): void {
-  const { rules, process } = scope.graph;
+export function requirePeople({ scope }: Site, node: UserTask, task: UserTaskFacts): void {
   const { assignee, candidateUsers = [], candidateGroups } = task;
   const hasCandidate = candidateUsers.some((user) => !isExcluded(task, user));
-  if (assignee || hasCandidate || candidateGroups?.length || rules.isOfOtherEngine) return;
+  if (assignee || hasCandidate || candidateGroups?.length || scope.graph.rules.isOfOtherEngine) return;
   const expressions = computedPeopleOf(node);
   if (expressions.length === 0) return;
   const reason =
@@ -94,9 +93,7 @@ export function requirePeople(step: Step, { scope }: Site, node: UserTask, task:
       ? 'its candidates are all excluded'
       : 'its assignee and candidates are all empty';
   const cause = `the user task ${node.id} is for nobody, because ${reason} (${expressions.map(shorten).join('; ')})`;
-  if (rules.refusesTasksForNobody) throw new ElementFailure('SUTRA.USER_TASK.FOR_NOBODY', cause);
-  const detail = { processId: process.id, cause };
-  step.effects.push({ kind: 'warning', event: 'taskForNobody', elementId: node.id, detail });
+  throw new ElementFailure('SUTRA.USER_TASK.FOR_NOBODY', cause);
 }
 
 /** Checks an assignee that the model or a listener has chosen. @throws ElementFailure */

@@ -1,5 +1,5 @@
 /**
- * Puts into doubt the ended calls of an instance whose new model heeds doubt, and whose old one did not. Nothing has recorded
+ * Puts into doubt the ended calls that only read in the old version, and have `effect: once` in the new one. Nothing has recorded
  * how their requests fared, so each call counts unless the history shows its response.
  */
 import { onlyReads, type Connector } from '../../../definitions/model/connector.ts';
@@ -7,10 +7,8 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
 import { ANY_DIGEST, MAX_NAMED_KEYS, moduleOf, unknownDigestOf } from '../calls/calls-in-doubt.ts';
-import { calledDeploymentsOf } from '../compensation/called-versions.ts';
 import { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
-import { graphOf } from '../state/graph.ts';
 import type { CallInDoubt, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { HistorySummary } from './history-summary.ts';
@@ -50,16 +48,11 @@ export function willHeedDoubt(
   if (old === undefined || transportKindOf(old) !== http) return false;
   const name = channelOf(pair.node(elementId)) ?? old.name;
   if (context.calls?.channelsOf(deploymentId)?.outgoingOf?.(name)?.effect === 'once') return true;
-  return pair.to.rules.keepsKeysInDoubt && !onlyReads(old.connector);
+  return !onlyReads(old.connector);
 }
 
-/** Called flows of other packages are not migrated, but the new model could repeat their calls. */
-export function beginsToKeepKeys({ from, to }: ProcessPair): boolean {
-  return to.rules.keepsKeysInDoubt && !from.rules.keepsKeysInDoubt;
-}
-
-function hasHeededDoubt({ from }: ProcessPair, old: ChannelDefinition): boolean {
-  return old.effect === 'once' || (from.rules.keepsKeysInDoubt && !onlyReads(old.connector));
+function hasHeededDoubt(old: ChannelDefinition): boolean {
+  return old.effect === 'once' || !onlyReads(old.connector);
 }
 
 /** Adds those calls to `next`, and returns a warning for each element that has any. @throws NeedsHistory, NeedsCalledDeployments */
@@ -75,20 +68,13 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
     // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
     const runs: CallInDoubt['runs'] = historyOf(step)?.firstCompensated === 0 ? [[0, 0]] : [];
     const place = { ...moduleOf(step.context, deploymentId), processId, elementId, channel: channel.name };
-    const call = inherited(next, pairs, {
-      id: 0,
-      tokenId: 0,
-      ...place,
-      digest: unknownDigestOf(channel),
-      runs,
-    });
+    const call = { id: 0, tokenId: 0, ...place, digest: unknownDigestOf(channel), runs };
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
     for (const each of named) putInDoubt(next, each);
-    const where =
-      calls.losesStep(ended) || call.module !== place.module ? 'any channel' : `channel ${channel.name}`;
+    const where = calls.losesStep(ended) ? 'any channel' : `channel ${channel.name}`;
     const message = `${cause(elementId)}; the next request on ${where} will wait until a person has looked that up at the service`;
-    return { processId, elementId, message, isCounted: true };
+    return { processId, elementId, message };
   });
   return isComplete ? warnings : [...warnings, ...doubtUnknownCalls(next, pairs)];
 }
@@ -118,7 +104,7 @@ function doubtUnknownCalls(next: Step, { deploymentId }: ProcessPairs): readonly
     [...nodes.values()].some(({ kind }) => kind === 'callActivity');
   const message =
     'it is not known how all earlier calls have ended, so the next request over HTTP will wait until a person has looked them up';
-  return mayRequest ? [{ ...place, message, isCounted: true }] : [];
+  return mayRequest ? [{ ...place, message }] : [];
 }
 
 /** A version that no longer calls another package's flow may do that work itself, so the flow's call counts as its own. */
@@ -139,8 +125,6 @@ class EarlierCalls {
   readonly #step: Step;
   readonly #pairs: ProcessPairs;
   readonly #root: ProcessPair;
-  /** The other deployments whose flows the instance has called, if their calls matter. */
-  readonly #otherIds: readonly string[];
   /** The new version has a channel with `effect: once` that the old one lacks. */
   readonly #gainsOnce: boolean;
 
@@ -149,7 +133,6 @@ class EarlierCalls {
     this.#step = step;
     this.#pairs = pairs;
     this.#root = root;
-    this.#otherIds = beginsToKeepKeys(root) ? calledDeploymentsOf(step.context) : [];
     this.#gainsOnce = [...(calls?.packageOf?.(pairs.deploymentId)?.channels.values() ?? [])].some(
       ({ name, effect }) => effect === 'once' && channels?.outgoingOf?.(name)?.effect !== 'once',
     );
@@ -157,8 +140,7 @@ class EarlierCalls {
 
   inDoubt(): { readonly found: readonly EndedCalls[]; readonly isComplete: boolean } {
     const ofModel = this.#callersOfModel();
-    if (ofModel.length === 0 && !this.#gainsOnce && !beginsToKeepKeys(this.#root))
-      return { found: [], isComplete: true };
+    if (ofModel.length === 0 && !this.#gainsOnce) return { found: [], isComplete: true };
     const history = historyOf(this.#step);
     if (history === null || !this.#canJudge(history)) {
       const cause = (id: string): string =>
@@ -179,32 +161,21 @@ class EarlierCalls {
   }
 
   losesStep(caller: Caller): boolean {
-    const { deploymentId, processId, elementId } = caller;
+    const { processId, elementId } = caller;
     const process = this.#step.context.calls?.get(this.#pairs.deploymentId, processId);
     const node = process?.nodes.get(this.pairOf(caller).nodeId(elementId));
-    return channelOf(node) === null && !this.#otherIds.includes(deploymentId);
+    return channelOf(node) === null;
   }
 
-  /** Whether the models of the history's calls can be found. A migration to a model without called flows forgets theirs. */
-  #canJudge({ migratedFrom, calls }: HistorySummary): boolean {
-    const { context, before } = this.#step;
-    const formerIds = [...migratedFrom.keys()];
-    if (formerIds.some((id) => context.calls?.channelsOf(id) === undefined)) return false;
-    if (!beginsToKeepKeys(this.#root)) return true;
-    const ids = [before.deploymentId, ...formerIds, ...this.#otherIds];
-    return [...calls.values()]
-      .filter(({ attempts, unnamedCount }) => attempts.size > unnamedCount)
-      .every(({ calledProcessId }) =>
-        ids.some((id) => context.calls?.get(id, calledProcessId ?? before.processId)),
-      );
+  /** Whether the models of the history's calls can be found. */
+  #canJudge({ migratedFrom }: HistorySummary): boolean {
+    return [...migratedFrom.keys()].every((id) => this.#step.context.calls?.channelsOf(id) !== undefined);
   }
 
   #beginsToHeed(caller: Caller): boolean {
-    const [pair, { elementId, channel }] = [this.pairOf(caller), caller];
-    if (transportKindOf(channel) !== http || hasHeededDoubt(pair, channel)) return false;
-    // The work of a step that is gone may have moved to the channel with `effect: once`.
-    if (this.#gainsOnce && !onlyReads(channel.connector) && this.losesStep(caller)) return true;
-    return willHeedDoubt(this.#step, this.#pairs.deploymentId, pair, elementId, channel);
+    const { elementId, channel } = caller;
+    if (hasHeededDoubt(channel)) return false;
+    return willHeedDoubt(this.#step, this.#pairs.deploymentId, this.pairOf(caller), elementId, channel);
   }
 
   /** Returns the caller if the deployment has the channel, and only the new model heeds the doubt about its requests. */
@@ -219,19 +190,9 @@ class EarlierCalls {
     const { context, before } = this.#step;
     const processId = calledProcessId ?? before.processId;
     const ownIds = [before.deploymentId, ...formerIds].filter((id) => context.calls?.get(id, processId));
-    return [...channels].flatMap((name) => [
-      ...ownIds.flatMap((id) => this.#callerIn(id, processId, elementId, name)),
-      ...this.#callersElsewhere(processId, elementId, name),
-    ]);
-  }
-
-  /** A package that heeds doubt has recorded it. */
-  #callersElsewhere(processId: string, elementId: string, name: string | null): Caller[] {
-    return this.#otherIds.flatMap((id) => {
-      const process = this.#step.context.calls?.get(id, processId);
-      const isUnguarded = process && !graphOf(process).rules.keepsKeysInDoubt;
-      return isUnguarded ? this.#callerIn(id, processId, elementId, name) : [];
-    });
+    return [...channels].flatMap((name) =>
+      ownIds.flatMap((id) => this.#callerIn(id, processId, elementId, name)),
+    );
   }
 
   /** A call that only the new model has may have moved there from a process that is gone. */

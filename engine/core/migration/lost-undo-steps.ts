@@ -16,8 +16,6 @@ import { movedWork } from './past-work.ts';
 import type { ProcessPairs } from './processes.ts';
 import type { MigrationWarning } from './reasons.ts';
 
-type Warning = Omit<MigrationWarning, 'isCounted'>;
-
 const REMEDY = 'if the instance compensates, undo it by hand';
 
 /** @throws NeedsCalledDeployments, NeedsHistory */
@@ -27,8 +25,7 @@ export function lostUndoSteps(step: Step, next: Step, pairs: ProcessPairs): read
     work.activityIds.flatMap((id) => warningAbout(work, id, old, now, pairs)),
   );
   const warnings = [...unrecorded, ...closedFlows(step, next), ...movedWork(step, pairs, old, now)];
-  const isCounted = next.root.graph.rules.countsNewestWarnings;
-  return [...new Map(warnings.map((each) => [each.message, { ...each, isCounted }])).values()];
+  return [...new Map(warnings.map((each) => [each.message, each])).values()];
 }
 
 function warningAbout(
@@ -37,7 +34,7 @@ function warningAbout(
   old: ReachedProcesses,
   now: ReachedProcesses,
   pairs: ProcessPairs,
-): readonly Warning[] {
+): readonly MigrationWarning[] {
   const { graph, stepIds, unrecordedCount, unfinishedCount, isInDoubt } = work;
   const processId = graph.process.id;
   const target = now.successorOf(graph);
@@ -65,7 +62,7 @@ function keepsMore(from: Graph, now: ReachedProcesses): boolean {
 }
 
 /** A running flow that loses its `inputs` takes its records with it when it ends, unless a handler around it replaces them. */
-function closedFlows(step: Step, next: Step): readonly Warning[] {
+function closedFlows(step: Step, next: Step): readonly MigrationWarning[] {
   const isReplaced = (token: LiveToken | null): boolean =>
     token !== null &&
     (handlerOf(token.scope.graph, token.elementId) !== null || isReplaced(token.scope.owner));

@@ -89,14 +89,15 @@ export function migrate(
   mergeUnfitParts(next);
   overtakeCalls(step, next);
   emitMigration(step, next, pairs);
-  checkVariables(step, next, reasons, isStrict);
+  checkVariables(step, next, reasons);
   checkRedirections(step, next, reasons);
+  const outdated = outdatedRequests(step, next);
   const warnings = [
     ...undoData.warnings,
     ...newlyUndoneWork(step, pairs),
     ...lostUndoSteps(step, next, pairs),
     ...newlyUnfitFields(step, next),
-    ...outdatedRequests(step, next),
+    ...outdated,
     ...carryEarlierDoubts(step, next, pairs),
   ];
   const places = keyPlaces(step, next, pairs, events.withdrawnIds);
@@ -106,7 +107,7 @@ export function migrate(
   const processes = pairs.all.map((pair) => new Progress(step, next, pairs, pair));
   warnings.unshift(...repeatedWork(step, next, processes));
   warnings.push(...distinct([...ofKeys, ...changedWaits(step, next), ...skippedKeys(next, processes)]));
-  if (isStrict) reasons.addCounted(warnings);
+  if (isStrict) reasons.addWarnings(warnings.filter((each) => !outdated.includes(each)));
   emitWarnings(next, warnings);
   emitNotes(step, next, processes);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
@@ -120,13 +121,11 @@ function overtakeCalls(step: Step, next: Step): void {
       noteHeedingCall(next, wait, channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel));
 }
 
-function checkVariables(step: Step, next: Step, reasons: MigrationReasons, isStrict: boolean): void {
+function checkVariables(step: Step, next: Step, reasons: MigrationReasons): void {
   checkRequester(step, next, reasons);
   for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
-    if (isStrict || scope.graph.rules.checksMigratedVariables) {
-      const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null, with ${setCommandIn(step.scopes.get(scope.id) ?? scope, name)}`;
-      reasons.add(null, null, message);
-    } else next.historyIn(scope, 'variableMissing', elementId, { name });
+    const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null, with ${setCommandIn(step.scopes.get(scope.id) ?? scope, name)}`;
+    reasons.add(null, null, message);
   }
 }
 
@@ -226,9 +225,6 @@ function emitCallMigration(step: Step, next: Step, pairs: ProcessPairs, wait: Wa
   const token = next.holderOf(wait);
   const before = step.holderOf(wait);
   const { idempotencyKey, elementId } = wait;
-  const old = step.waits.get(wait.id);
-  if (old?.kind === 'call' && old.digest !== wait.digest)
-    next.effects.push({ kind: 'callGuarded', idempotencyKey });
   if ('tokens' in token || 'tokens' in before || pairs.of(before.scope) === null) return;
   const { deploymentId, graph } = token.scope;
   next.effects.push({

@@ -69,7 +69,7 @@ export function newlyUndoneWork(step: Step, pairs: ProcessPairs): readonly Migra
     [...pair.from.process.nodes.values()].flatMap((node) => {
       const handlerId = addedHandlerOf(pair, node);
       const warning = handlerId === null ? null : warningIfDone(step, pair.from, node.id, pair.to, handlerId);
-      return warning === null ? [] : { ...warning, isCounted: true };
+      return warning ?? [];
     }),
   );
 }
@@ -80,7 +80,7 @@ export function movedWork(
   pairs: ProcessPairs,
   old: ReachedProcesses,
   now: ReachedProcesses,
-): readonly Omit<MigrationWarning, 'isCounted'>[] {
+): readonly MigrationWarning[] {
   const added = now.elements.filter(
     ({ graph, node }) => old.get(graph.process.id)?.process.nodes.has(node.id) !== true,
   );
@@ -109,7 +109,7 @@ function warningIfDone(
   elementId: string,
   to: Graph,
   handlerId: string,
-): Omit<MigrationWarning, 'isCounted'> | null {
+): MigrationWarning | null {
   const history = historyOf(step);
   if (history !== null && !hasCompleted(step, history, from, elementId)) return null;
   const finished = history === null ? 'may have finished' : 'has finished';

@@ -19,7 +19,7 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     if (requestOf(before, idempotencyKey) === null) continue;
     const [noun, command] = channelOf(after, wait) === undefined ? ['task', 'task'] : ['request', 'delivery'];
     const message = `the pending ${noun} of ${elementId} on channel ${requestChannel} keeps its old form, which the new version has changed; if it fails, sutra ${command} retry --new-input computes it again`;
-    warnings.set(place, { processId, elementId, message, isCounted: false });
+    warnings.set(place, { processId, elementId, message });
   }
   return [...warnings.values()];
 }

@@ -10,12 +10,10 @@ export interface MigrationWarning {
   readonly processId: string;
   readonly elementId: string;
   readonly message: string;
-  /** Without this, the warning refuses nothing. A warning that a release adds takes it from a rule that the release adds. */
-  readonly isCounted: boolean;
 }
 
-export function keyWarning({ process, rules }: Graph, elementId: string, message: string): MigrationWarning {
-  return { processId: process.id, elementId, message, isCounted: rules.countsNewestWarnings };
+export function keyWarning({ process }: Graph, elementId: string, message: string): MigrationWarning {
+  return { processId: process.id, elementId, message };
 }
 
 /** Drops the repetitions that the runs of a loop cause. */
@@ -37,10 +35,9 @@ export class MigrationReasons {
     return `${first?.message ?? ''}${others > 0 ? `, and ${others} more reasons` : ''}`;
   }
 
-  /** Turns the warnings that count into reasons, as a strict migration does. */
-  addCounted(warnings: readonly MigrationWarning[]): void {
-    for (const { elementId, message, isCounted } of warnings)
-      if (isCounted) this.add(elementId, null, message);
+  /** Turns warnings into reasons, as a strict migration does. */
+  addWarnings(warnings: readonly MigrationWarning[]): void {
+    for (const { elementId, message } of warnings) this.add(elementId, null, message);
   }
 
   /** Adds a reason to refuse the migration. `elementId` is from the old model, or null if no single element is concerned. */

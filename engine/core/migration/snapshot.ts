@@ -6,7 +6,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
-import { beginsToKeepKeys, willHeedDoubt } from './earlier-doubts.ts';
+import { willHeedDoubt } from './earlier-doubts.ts';
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
@@ -111,15 +111,13 @@ function migratedWait(
     return index === 0 ? { ...rest, elementId } : { ...rest, elementId, trigger: index };
   }
   const pair = pairs.of(step.scopeOf(wait));
-  const elementId = pair?.nodeId(wait.elementId) ?? wait.elementId;
+  if (pair === null) return wait;
+  const elementId = pair.nodeId(wait.elementId);
   if (wait.kind === 'call' && wait.digest === undefined) {
     const channel = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
-    const root = pairs.of(step.root);
-    const deciding = pair ?? (root !== null && beginsToKeepKeys(root) ? root : null);
-    if (deciding !== null && willHeedDoubt(step, deploymentId, deciding, wait.elementId, channel))
+    if (willHeedDoubt(step, deploymentId, pair, wait.elementId, channel))
       return { ...wait, elementId, digest: unknownDigestOf(channel) };
   }
-  if (pair === null) return wait;
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return { ...withUserTaskFacts(step, wait), elementId };
 }

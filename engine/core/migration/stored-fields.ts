@@ -133,12 +133,7 @@ class FieldCheck {
       const { path, text, isUndeclared = false } = mismatch;
       const message = `${mismatch.elementId} reads ${path.join('.')}, which the instance ${text}; ${remedy}, or leave the instance on its old version`;
       const key = JSON.stringify([processId, path, text, isUndeclared]);
-      getOrAdd(this.#found, key, () => ({
-        processId,
-        elementId: mismatch.elementId,
-        message,
-        isCounted: true,
-      }));
+      getOrAdd(this.#found, key, () => ({ processId, elementId: mismatch.elementId, message }));
     }
   }
 }

@@ -186,7 +186,6 @@ export class UndoData {
         processId: undo.pair.to.process.id,
         elementId: undo.handlerId,
         message,
-        isCounted: true,
       });
     }
     // The new model would not keep a copy either, as for an undo step that sends all variables.

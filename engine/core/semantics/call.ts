@@ -104,7 +104,6 @@ export function startCall(
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
     ...(callersUpToHandler(token) !== null && { isUndoable: true }),
-    ...(digest !== null && { heedsDoubt: true }),
     ...(request.unencoded.length > 0 && { unencoded: request.unencoded }),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
@@ -258,9 +257,9 @@ export function failTerminalCall(step: Step, token: LiveToken): void {
 }
 
 /** Returns what the worker has reported, without the values that an incident would hide. @throws NeedsRequests */
-function lastFailureOf(step: Step, { scope, waits }: LiveToken): Partial<BpmnError> {
+function lastFailureOf(step: Step, { waits }: LiveToken): Partial<BpmnError> {
   const wait = waits.find((each) => each.kind === 'call');
-  if (wait === undefined || !scope.graph.rules.passesOnWorkerFailures) return {};
+  if (wait === undefined) return {};
   const request = requestStateOf(step, wait.idempotencyKey);
   const { failureMessage = null, failureCode = null, hiddenSpans = null } = request ?? {};
   if (failureMessage === null) return {};

@@ -172,7 +172,7 @@ export function armDeadlines(step: Step, token: LiveToken): void {
   if (isRun(token)) return;
   for (const boundary of token.scope.graph.facts(token.elementId).boundaries) {
     for (const [index, trigger] of boundary.triggers.entries()) {
-      if (isDeadlineTrigger(token.scope, boundary, trigger))
+      if (isDeadlineTrigger(boundary, trigger))
         unlessItFails(() => waitForTrigger(step, token, boundary.id, trigger, index));
     }
   }

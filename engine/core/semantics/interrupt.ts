@@ -10,7 +10,6 @@ import { isRun, keepsReturnedFlow, type LiveScope, type LiveToken } from '../sta
 import { collectsOutput } from '../state/loop-facts.ts';
 import { requestsWithin } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
-import { answerLoser } from './held-replies.ts';
 import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**
@@ -100,7 +99,6 @@ export function removeTokensOf(step: Step, scope: LiveScope): void {
     if (!isRun(token) && !keepsReturnedFlow(token)) step.historyAt(token, 'interrupted');
     sendCancelingJobs(step, token);
     removeInside(step, token);
-    if (step.tracksRequests) answerLoser(step, token);
     step.removeToken(token);
   }
   scope.joining = null;

@@ -4,9 +4,8 @@
  * R1 A reply goes to the last request that its own path has taken, and never to one that only another path has taken.
  * R2 It also goes to the path's earlier requests, as when a callback brings the answer for the request that started the instance.
  *    An earlier request is left out if it can get a reply of its own: later on this path, or on a branch beside it.
- *    With `pairsNestedReplies`, that reply may follow later messages, if each of them has a reply of its own before it.
+ *    That reply may follow later messages, if each of them has a reply of its own before it.
  * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
- * R4 Without `repliesOnlyToOwnPath`, R1 has one exception, for a reply that would reach nobody (`held-replies.ts`).
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
@@ -19,10 +18,9 @@ import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
+import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
-import { awaitsReply, dropIdleReplies, holdReply } from './held-replies.ts';
 import { channelsAt } from './send.ts';
 
 /** Notes that the token has taken a message whose sender waits. @param earlier the requests that its path had before */
@@ -58,20 +56,12 @@ export function sendReply(
   if (definition === null) return;
   const headers = evaluateHeaders(step, token, definition.headers);
   const given = { contentType: definition.contentType, body: replyBody(step, token, definition) };
-  const { contentType, body } = replyContent(
-    step,
-    token.scope,
-    definition.isVerbatim ? verbatim(given) : given,
-  );
+  const { contentType, body } = replyContent(step, definition.isVerbatim ? verbatim(given) : given);
   const reply = { elementId: token.elementId, contentType, headers, body };
-  const mayHold = !token.scope.graph.rules.repliesOnlyToOwnPath;
   if (!step.tracksRequests) {
     step.effects.push({ kind: 'reply', ...reply });
-    // R4 must know that a later reply no longer reaches the first sender.
-    if (mayHold && step.before.replyTo !== null) step.hasAnsweredStart = true;
     return;
   }
-  if (mayHold) holdReply(step, token, reply);
   const open = requestsOf(token);
   const requestIds = open.length > 1 && leavesEarlierRequests(step, token) ? open.slice(-1) : open;
   step.effects.push({ kind: 'reply', requestIds, ...reply });
@@ -83,16 +73,25 @@ export function sendReply(
 function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
   if (leadsToReply(step, token, true)) return true;
   if (!leadsToSpareReply(step, token, true)) return false;
-  const { rules, process } = token.scope.graph;
-  if (rules.pairsNestedReplies && leadsToSpareReply(step, token, false)) return true;
-  const detail = { processId: process.id };
-  if (
-    requestsOf(token)
-      .slice(0, -1)
-      .some((id) => awaitsReply(step, id))
-  )
+  if (leadsToSpareReply(step, token, false)) return true;
+  const earlierIds = requestsOf(token).slice(0, -1);
+  if (earlierIds.some((id) => awaitsReply(step, id))) {
+    const detail = { processId: token.scope.graph.process.id };
     step.effects.push({ kind: 'warning', event: 'replyShared', elementId: token.elementId, detail });
+  }
   return false;
+}
+
+/** A path carries the request of the start whether or not its sender waits. */
+function awaitsReply({ before: { replyTo }, root, context }: Step, requestId: string): boolean {
+  if (requestId !== START_REQUEST) return true;
+  if (replyTo === null) return false;
+  const { id, nodes } = root.graph.process;
+  const start = [...nodes.values()]
+    .filter(({ kind, parentId }) => kind === 'startEvent' && parentId === id)
+    .flatMap(messageTriggersOf)
+    .find(({ source }) => source.channel === replyTo.channel);
+  return (start?.source.ack ?? context.channels?.ackModeOf?.(replyTo.channel)) !== 'on-persist';
 }
 
 function leadsToSpareReply(
@@ -137,7 +136,6 @@ export function addressReplies(step: Step): void {
     step.effects[index] = { ...effect, requestIds };
     for (const token of step.tokens.values()) forgetRequests(token, requestIds);
   }
-  dropIdleReplies(step);
 }
 
 /**
@@ -147,13 +145,13 @@ export function addressReplies(step: Step): void {
 function leadsToReply(step: Step, token: LiveToken, isReplying: boolean): boolean {
   const { graph, owner } = token.scope;
   const ids = new Set([token.elementId]);
-  const pairs = graph.rules.pairsNestedReplies ? pairsAt(step, token.scope, true) : null;
+  const pairs = pairsAt(step, token.scope, true);
   let leavesScope = false;
   for (const id of ids) {
     const { node, outgoing } = graph.facts(id);
     const isAhead = id !== token.elementId;
     if (isReplying && isAhead && messageTriggersOf(node).length > 0) continue;
-    const taken = isAhead && node.kind === 'callActivity' ? (pairs?.afterTaking(node, 0) ?? 0) : 0;
+    const taken = isAhead && node.kind === 'callActivity' ? pairs.afterTaking(node, 0) : 0;
     if (taken === SPARE_REPLY) return true;
     if (isReplying && taken > 0 && taken < Infinity) continue;
     if ((isAhead || !isReplying) && isReply(node)) return true;

@@ -94,16 +94,11 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   );
 }
 
-/** Returns the request's digest if it goes over HTTP, may have an effect, and must keep its key while in doubt. Otherwise null. */
+/** Returns the request's digest if it goes over HTTP and may have an effect, so that it must keep its key while in doubt. Otherwise null. */
 export function digestForDoubt(step: Step, scope: LiveScope, request: SentRequest): string | null {
   const channel = channelsAt(step, scope)?.outgoingOf?.(request.channel);
   if (transportKindOf(channel) !== http || onlyReads(channel, request)) return null;
-  return keepsKeysInDoubt(scope) || channel?.effect === 'once' ? digestOf(request, channel) : null;
-}
-
-/** A caller's rule counts too, because the caller could repeat what a flow of another package has left in doubt. */
-function keepsKeysInDoubt({ graph, parent }: LiveScope): boolean {
-  return graph.rules.keepsKeysInDoubt || (parent !== null && keepsKeysInDoubt(parent));
+  return digestOf(request, channel);
 }
 
 /**

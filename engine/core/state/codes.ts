@@ -76,7 +76,7 @@ export const coreCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The handler of an interrupted call has outlasted its lock, and compensation waits for its report.',
+      'The handler of an interrupted call has outlasted its lock, and compensation waits for its report. The engine no longer raises this incident, but a stored one stays open until then.',
     remedy:
       'The report closes the incident. If the handler hangs, end it, look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`. Give its requests a timeout.',
   },

@@ -39,16 +39,11 @@ export function deadlineIdsOf(state: FailedState, failure: Failure): readonly nu
 /** Whether the wait, which belongs to the scope or to one of its tokens, would be a deadline around a failed token. */
 export function isDeadline(scope: LiveScope, { elementId, trigger = 0 }: Wait): boolean {
   const node = scope.graph.node(elementId);
-  return 'triggers' in node && isDeadlineTrigger(scope, node, node.triggers[trigger]);
+  return 'triggers' in node && isDeadlineTrigger(node, node.triggers[trigger]);
 }
 
-export function isDeadlineTrigger(
-  { graph }: LiveScope,
-  node: FlowNode,
-  trigger: CatchDefinition | undefined,
-): boolean {
+export function isDeadlineTrigger(node: FlowNode, trigger: CatchDefinition | undefined): boolean {
   if (node.kind !== 'boundaryEvent' && node.kind !== 'startEvent') return false;
   if (!node.isInterrupting || node.isParallelMultiple) return false;
-  const isAwaited = trigger?.kind === 'timer' || trigger?.kind === 'message';
-  return isAwaited && graph.rules.keepsDeadlinesOfFailures;
+  return trigger?.kind === 'timer' || trigger?.kind === 'message';
 }

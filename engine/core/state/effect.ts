@@ -65,8 +65,6 @@ export type Effect =
       /** The wait to fire when the task is out of attempts, or null if the new model does not catch that error. */
       readonly terminalWait: SendEffect['terminalWait'];
     }
-  /** A migration has made a waiting call heed doubt, so its outbox row must do so too. */
-  | { readonly kind: 'callGuarded'; readonly idempotencyKey: string }
   /** An administrator has blocked the instance. The commit stores the reason, and the instance's tasks lose their locks. */
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
   | CalledInstanceEffect
@@ -120,8 +118,6 @@ export interface SendEffect {
   readonly unencoded?: readonly Value[];
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
-  /** The call heeds doubt, which the rules of a caller may demand although its own do not. */
-  readonly heedsDoubt?: true;
   /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
 }
@@ -167,7 +163,6 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
   readonly event:
     | 'conditionNull'
     | 'expressionFailed'
-    | 'taskForNobody'
     | 'businessKeyHidden'
     | 'zoneSent'
     | 'tinySecret'
@@ -209,7 +204,6 @@ export interface HistoryEffect {
     | 'signalDropped'
     | 'conditionMet'
     | 'nameMissing'
-    | 'numberKeptAsText'
     | 'compensationThrown'
     | 'reportAwaited'
     | 'lateSuccess'
@@ -236,7 +230,6 @@ export interface HistoryEffect {
     | 'moved'
     | 'migrated'
     | 'elementMigrated'
-    | 'variableMissing'
     | 'migrationWarning'
     | 'cancelled'
     | 'cancelling'

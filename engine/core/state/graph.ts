@@ -24,7 +24,6 @@ import {
   sharesUndoSteps,
   undoableCallsOf,
   undoesLateResults,
-  mayUndoLateResults,
 } from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
@@ -122,12 +121,11 @@ export class Graph {
       nodes.some((node) => nestedThrowsOf(node).length > 0);
     // A flow of another package may leave undo steps too. The rules of flows change nothing else for a caller that has none of its own.
     this.hasNestedCompensation = isSaga || (nodes.some(isCall) && !nodes.some(catchesCompensation));
-    this.undoesLateResults = (isSaga || nodes.some(isCall)) && mayUndoLateResults(process);
+    this.undoesLateResults = isSaga || nodes.some(isCall);
     this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || isReply(node));
-    const undoesCalls = this.hasNestedCompensation && process.rules.undoesInterruptedCalls;
-    this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
+    this.undoableCalls = this.hasNestedCompensation ? undoableCallsOf(process) : null;
     // A called process begins at its none start event, so the triggers of its other start events do not matter.
     const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
     const fitsInPart = !isSaga && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
@@ -254,7 +252,7 @@ function fitsInUndoParts(process: ProcessDefinition, node: Activity): boolean {
   return undoneIds.every((id) => ids.has(id));
 }
 
-export function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
   if (node.kind !== 'subProcess') return NONE;
   return node.children.flatMap((id) => {
     const child = process.nodes.get(id);

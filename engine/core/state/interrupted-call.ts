@@ -50,13 +50,12 @@ export interface InterruptedCall {
   /** While the call is awaited, this timer ends the wait. */
   readonly timer: { readonly id: number; readonly dueAtMs: number } | null;
   /**
-   * A result has come that does not prove the effect, so the call has an incident at once and under all rules. Its state stays
-   * `unknown`.
+   * A result has come that does not prove the effect, so the call has an incident at once. Its state stays `unknown`.
    */
   readonly hasDoubtfulResult?: true;
   /**
-   * The worker has extended the lock that it had at the interruption. That is `reported` by an incident once compensation waits
-   * for the call. The state stays `awaited`.
+   * Only releases before 0.9.0 stored this, for a worker that had extended its lock. With `reported`, the call has the incident
+   * SUTRA.CORE.REPORT_OVERDUE, which the end of the wait closes.
    */
   readonly overdue?: 'noted' | 'reported';
 }
@@ -75,7 +74,7 @@ export interface RequestState {
   readonly isInDoubt: boolean;
   /** The request is a delivery that does more than read, and is in flight or in doubt. */
   readonly mayHaveArrived?: boolean;
-  /** An attempt of the delivery has ended in doubt, whether or not its terms heed that. For the latest one, see `delivery` too. */
+  /** An attempt of the delivery has ended in doubt. For the latest one, see `delivery` too. */
   readonly hasFailedInDoubt?: boolean;
   /** This is null for a task. */
   readonly delivery?: DeliveryStanding | null;

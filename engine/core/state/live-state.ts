@@ -18,7 +18,6 @@ import type {
   CompensationRecord,
   Ending,
   FormerNames,
-  HeldReply,
   LoopState,
   Part,
   Scope,
@@ -97,7 +96,6 @@ export interface LiveToken {
   ending: Ending | null;
   requests: readonly string[] | null;
   caught: readonly CaughtError[] | null;
-  heldReplies: readonly HeldReply[] | null;
   place: string | null;
   /** The scope's main path is the empty string. */
   path: string;
@@ -234,7 +232,6 @@ export function liveToken(
     ending: null,
     requests: scope.owner?.requests ?? null,
     caught: null,
-    heldReplies: null,
     place: null,
     path: '',
   };
@@ -419,7 +416,6 @@ function loadToken(state: LiveState, stored: Token): void {
   token.ending = stored.ending ?? null;
   token.requests = stored.requests ?? null;
   token.caught = stored.caught ?? null;
-  token.heldReplies = stored.heldReplies ?? null;
   token.place = stored.place ?? null;
   token.path = stored.path ?? '';
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
@@ -486,7 +482,6 @@ export function storedToken(token: LiveToken): Token {
   const plain: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
   let stored = token.requests === null ? plain : { requests: token.requests, ...plain };
   if (token.caught !== null) stored = { caught: token.caught, ...stored };
-  if (token.heldReplies !== null) stored = { heldReplies: token.heldReplies, ...stored };
   if (token.place !== null) stored = { place: token.place, ...stored };
   if (token.path !== '') stored = { path: token.path, ...stored };
   if (

@@ -26,11 +26,10 @@ export function forgetRequests(token: LiveToken, answeredIds: readonly string[])
     token.requests = open.filter((id) => !answeredIds.includes(id));
 }
 
-/** Lets `heir` carry the requests and the held replies of a path that ends. */
+/** Lets `heir` carry the requests of a path that ends. */
 export function inheritRequests(heir: LiveToken | null, ended: LiveToken): void {
   if (heir === null) return;
   if (heir.requests !== ended.requests) heir.requests = unite(requestsOf(heir), requestsOf(ended));
-  if (ended.heldReplies !== null) heir.heldReplies = [...(heir.heldReplies ?? []), ...ended.heldReplies];
 }
 
 /** Collects the requests of all paths in an activity or scope, for the handler of an event there. Null means only the start. */

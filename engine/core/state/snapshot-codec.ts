@@ -82,7 +82,6 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
     tracksRequests: snapshot.tracksRequests,
-    hasAnsweredStart: snapshot.hasAnsweredStart,
     isCancelling: snapshot.isCancelling,
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,

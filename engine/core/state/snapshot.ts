@@ -63,8 +63,6 @@ export interface Snapshot {
   readonly replyTo: ReplyAddress | null;
   /** Set once the sender of a later message has waited for a reply, so that tokens carry `requests`. */
   readonly tracksRequests?: true;
-  /** The first sender got its reply before tokens carried `requests`. Only held replies need this (semantics/held-replies.ts). */
-  readonly hasAnsweredStart?: true;
   /** The instance was cancelled with compensation, and only runs its undo steps. The flag outlasts its end. */
   readonly isCancelling?: true;
   /** Set while `failed`: the first unrepaired failure. */
@@ -145,7 +143,6 @@ export interface Token {
   readonly ending?: Ending;
   /** The requests that the token's path has yet to answer (open-requests.ts). Without the list, that is only the start. */
   readonly requests?: readonly string[];
-  readonly heldReplies?: readonly HeldReply[];
   /** The path has caught these errors, and may throw them again. */
   readonly caught?: readonly CaughtError[];
   /** With stable keys, this is the last place that the visit has used (keys/places.ts). */
@@ -175,15 +172,6 @@ export interface BpmnError {
   readonly shownCode?: string;
   /** A worker has sent these variables along, and they have been set where the error was thrown. */
   readonly variableNames?: readonly string[];
-}
-
-/** A reply that goes to these requests if their branches lose to the token that holds it (semantics/held-replies.ts). */
-export interface HeldReply {
-  readonly requestIds: readonly string[];
-  readonly elementId: string;
-  readonly contentType: string | null;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly body: Value;
 }
 
 export type Ending = 'interrupted' | 'completed' | 'terminated';
@@ -358,8 +346,8 @@ export type Wait =
       /** The service has taken the request with this HTTP status, and the call waits for a later response. */
       readonly acceptedWith?: number;
       /**
-       * A request over HTTP has this if it heeds doubt, so that its repetition can be recognised (calls/calls-in-doubt.ts).
-       * It tells only the `bind` if the call heeds doubt since a migration.
+       * A request over HTTP has this if it may have an effect, so that its repetition can be recognised (calls/calls-in-doubt.ts).
+       * Such a call is said to heed doubt. A digest that was added after the request had left tells only the `bind`.
        */
       readonly digest?: string;
       /** At this sequence number, a person let the requests beside the call go (calls/overtaken-calls.ts). */

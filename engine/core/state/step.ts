@@ -125,7 +125,6 @@ export class Step {
   agenda: Agenda | null = null;
   /** Whether tokens carry the requests that their paths have taken (open-requests.ts). */
   tracksRequests: boolean;
-  hasAnsweredStart: boolean;
   /** The token that has been taken from the agenda, and has not yet entered its node. */
   arriving: LiveToken | null = null;
   /** The token whose node is being executed. */
@@ -154,7 +153,6 @@ export class Step {
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
     this.tracksRequests = snapshot.tracksRequests === true;
-    this.hasAnsweredStart = snapshot.hasAnsweredStart === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
     this.compensations = new CompensationBook(snapshot);
     this.interruptedCalls =
@@ -532,7 +530,6 @@ export class Step {
     if (deadlineIds.length > 0) snapshot = { deadlineIds, ...snapshot };
     if (this.root.isCancelling) snapshot = { isCancelling: true, ...snapshot };
     if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };
-    if (this.hasAnsweredStart && this.endedAs === null) snapshot = { hasAnsweredStart: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (main.compensations && this.endedAs === null)

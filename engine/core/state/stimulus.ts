@@ -63,12 +63,8 @@ export type Stimulus =
       readonly processes?: ProcessChoice;
       /** Set if the message is a call's response that a failed instance must keep until it is repaired. */
       readonly isKept?: true;
-      /** Set if the message is a worker's result, and its handler may have seen that the call was interrupted. */
-      readonly isAfterStop?: true;
       /** Set if an operator gives the outcome of a delivery, which must still be out of attempts. */
       readonly isResolution?: true;
-      /** Set if the message is a response whose status does not tell whether the request has had its effect. */
-      readonly isInDoubt?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
@@ -82,7 +78,6 @@ export type Stimulus =
       readonly key: string;
       readonly isKept?: true;
       readonly isResolution?: true;
-      readonly isInDoubt?: true;
     })
   /** The worker of the call under `key` has reported a failure with variables, which are local to the task. */
   | { readonly kind: 'setCallVariables'; readonly key: string; readonly variables: Context }
@@ -104,7 +99,7 @@ export type Stimulus =
       readonly shownCode?: string;
       /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
       readonly isTerminal?: true;
-      /** The request may have had its effect. A call that heeds doubt must not be repeated under a new key. */
+      /** The request may have had its effect. A call over HTTP must then not be repeated under a new key. */
       readonly isInDoubt?: true;
       readonly isKept?: true;
       readonly minDelayMs?: number;

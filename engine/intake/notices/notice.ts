@@ -76,8 +76,6 @@ export function linkWarnings({ noticeChannel }: PackageModel, consoleUrl: string
 /** A notice comes from no process, so its delivery and its task have these names in the place of one. */
 const NOTICE_SITE = { processId: '(notice)', elementId: 'on-incident' } as const;
 
-const STRICT = { isOfOtherEngine: false, refusesUnencodableText: true, refusesUnwritableBodies: true };
-
 /** @throws ElementFailure if an expression of the channel fails, or its format cannot hold the notice */
 export function sendOf(
   notice: Notice,
@@ -90,7 +88,7 @@ export function sendOf(
     transportKindOf(channel)?.hasWorkers === true ? undefined : channel,
     { headers: {}, contentType: null, body: notice },
     {
-      rules: STRICT,
+      isOfOtherEngine: false,
       evaluate: (expression, find) => evaluateAlone(budget, expression, find),
       sent: withOffsets,
     },

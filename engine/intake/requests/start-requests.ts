@@ -109,7 +109,7 @@ export class StartRequests {
     const { tenant, module } = model.identity;
     const input: InputName = source === null ? `process ${process.id}` : `channel ${source.channel}`;
     const keyed = { key: owner, label: `${process.id} ${node.id}`, value: withoutEmpty(fields) };
-    return keyContentOf(keyed, this.#options.contents.secretsOf(tenant, module, [input], fields), true);
+    return keyContentOf(keyed, this.#options.contents.secretsOf(tenant, module, [input], fields));
   }
 
   /** Turns a start by id into one whose message has the same fields (Q1). */

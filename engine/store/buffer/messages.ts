@@ -10,7 +10,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
 import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
-import { INBOX_KEYS, openDigest, type InboxKey } from '../instances/inbox.ts';
+import { INBOX_KEYS, openDigest, type InboxKey, type StoredDigest } from '../instances/inbox.ts';
 import { guardKey } from '../instances/writes.ts';
 
 export interface BufferedMessage {
@@ -37,7 +37,8 @@ export interface BufferedMessage {
   readonly causeId?: string | null;
   /** A repetition is compared with this. It is only written, and a message that is read has `hasSendersKey` for it. */
   readonly contentDigest?: string | undefined;
-  readonly hasSendersKey?: boolean;
+  /** It is null if a release before 0.9.0 has stored no digest, so that the channel decides. */
+  readonly hasSendersKey?: boolean | null;
 }
 
 export interface StoredMessage extends BufferedMessage {
@@ -51,7 +52,8 @@ export interface BufferedWrite extends BufferedMessage {
 export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
   lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
   content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
-  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId", content_digest IS NOT NULL AS "hasSendersKey"`;
+  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId",
+  CASE WHEN content_digest IS NOT NULL THEN true WHEN NOT may_be_unhashed THEN false END AS "hasSendersKey"`;
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
 
@@ -141,10 +143,10 @@ export const FIND_BUFFERED_DUPLICATES = {
   name: 'find_buffered_duplicates',
   text: `
 SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, m.expires_at <= now() AS "isExpired",
-  m.content_digest AS "contentDigest"
+  m.content_digest AS "contentDigest", m.may_be_unhashed AND m.content_digest IS NULL AS "isUnhashed"
 FROM ${INBOX_KEYS.text('many').rows} AS k
 CROSS JOIN LATERAL (
-  SELECT id, expires_at, content_digest
+  SELECT id, expires_at, content_digest, may_be_unhashed
   FROM buffered_message AS b
   WHERE b.tenant = k.tenant AND b.module = k.module AND b.channel = k.channel AND b.dedup_key = k.dedup_key
   OFFSET 0
@@ -155,7 +157,10 @@ export async function findBufferedDuplicates(
   runner: StatementRunner,
   keys: readonly InboxKey[],
 ): Promise<readonly BufferedDuplicate[]> {
-  const rows = await runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
+  const rows = await runner.run<BufferedDuplicate & StoredDigest>(
+    FIND_BUFFERED_DUPLICATES,
+    INBOX_KEYS.values('many', keys),
+  );
   return rows.map((row) => ({ ...row, contentDigest: openDigest(runner.cipher, row) }));
 }
 

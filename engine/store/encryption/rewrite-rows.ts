@@ -10,7 +10,7 @@ import { HEAD_LENGTH, type Payload } from '../../ports/payload-cipher.ts';
 import type { PayloadTable } from '../catalogue/selections.ts';
 import type { PayloadType } from '../catalogue/table-facts.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { coversSecret } from '../instances/inbox.ts';
+import { CLEARED_DIGEST, coversSecret } from '../instances/inbox.ts';
 import { valueIdOf } from '../instances/values.ts';
 import type { AesCipher } from './aes-cipher.ts';
 
@@ -136,7 +136,7 @@ RETURNING 1`;
     if (type === 'jsonb') return cipher.sealJson(JSON.stringify(cipher.openJson(stored, owner)), owner);
     const plain = cipher.open(stored as Payload, owner);
     const isPlainDigest = column === this.#table.digestColumn && cipher.writer === NO_KEY;
-    return isPlainDigest && coversSecret(String(plain)) ? null : cipher.seal(plain, owner);
+    return isPlainDigest && coversSecret(String(plain)) ? CLEARED_DIGEST : cipher.seal(plain, owner);
   }
 
   /** Builds the SQL condition that the row `t` has a value under an old key or, with `isPlainPending`, an unencrypted value. */

@@ -112,7 +112,7 @@ function setAsideSql(prefixes: readonly Buffer[], isDryRun: boolean): string {
     const found = `of_${name} AS (SELECT ${columns} FROM ${name} AS t ${where})`;
     return isDryRun
       ? found
-      : `${found}, cleared AS (UPDATE inbox AS t SET reply = NULL, content_digest = NULL ${where})`;
+      : `${found}, cleared AS (UPDATE inbox AS t SET reply = NULL, content_digest = NULL, may_be_unhashed = false ${where})`;
   });
   const all = tables.map((name) => `SELECT name, owner, content FROM of_${name}`).join(' UNION ALL ');
   const kept = isDryRun

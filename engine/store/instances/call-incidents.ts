@@ -16,8 +16,6 @@ import { entriesWith } from './history-search.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
 const MESSAGES = {
-  overdue: (key: string) =>
-    `was told to stop, but its handler still runs, and the undo steps wait for it; its report closes this incident. If it hangs, end it, look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'no-report': (key: string) =>
     `was interrupted and may have had its effect; look for the idempotency key ${key} at its target, then undo the call or let it go`,
   'doubtful-result': (key: string) =>
@@ -40,15 +38,15 @@ export const RAISE_CALL_INCIDENTS: Statement = {
 WITH ${raising(`
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id,
   interrupted_call)
-SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code,
-  i.message, i.call_id, i.subject_id, i.interrupted_call
+SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id,
+  'SUTRA.CORE.OUTCOME_UNKNOWN', i.message, i.call_id, i.subject_id, i.interrupted_call
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::integer[], $9::uuid[],
-  $10::jsonb[], $11::text[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, message, call_id, subject_id, interrupted_call, code)
+  $10::jsonb[])
+  AS i (id, tenant, module, process_id, instance_id, element_id, message, call_id, subject_id, interrupted_call)
 WHERE NOT EXISTS (
   SELECT FROM incident AS e
   WHERE e.instance_id = i.instance_id AND e.subject_id = i.subject_id
-    AND (e.resolved_at IS NULL OR ($12::boolean AND e.code <> 'SUTRA.CORE.REPORT_OVERDUE'))
+    AND (e.resolved_at IS NULL OR ($11::boolean AND e.code <> 'SUTRA.CORE.REPORT_OVERDUE'))
   OFFSET 0)`)}`,
 };
 
@@ -74,9 +72,6 @@ export async function raiseCallIncidents(
     incidents.map(subjectIdOf),
     incidents.map(({ number, channel, idempotencyKey }) =>
       JSON.stringify({ number, channel, idempotencyKey: publicKeyOf(idempotencyKey) }),
-    ),
-    incidents.map(({ cause }) =>
-      cause === 'overdue' ? 'SUTRA.CORE.REPORT_OVERDUE' : 'SUTRA.CORE.OUTCOME_UNKNOWN',
     ),
     isFirstOnly,
   ]);

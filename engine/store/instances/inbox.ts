@@ -44,16 +44,21 @@ export interface InboxRow extends InboxKey {
   readonly contentDigest?: string | null | undefined;
 }
 
+/** Stands for the digest of a key that a release before 0.9.0 has stored without one. It is never stored. */
+export const UNHASHED = 'unhashed';
+
+export interface StoredDigest extends Pick<InboxRow, 'tenant' | 'contentDigest'> {
+  readonly isUnhashed: boolean;
+}
+
 /**
  * Decrypts a stored digest. It is null if its key is gone: `sutra db rekey` of release 0.7.0 passes digests by, and a repeat must
  * not fail for that.
  */
-export function openDigest(
-  cipher: PayloadCipher,
-  { tenant, contentDigest = null }: Pick<InboxRow, 'tenant' | 'contentDigest'>,
-): string | null {
+export function openDigest(cipher: PayloadCipher, row: StoredDigest): string | null {
+  if (row.isUnhashed) return UNHASHED;
   try {
-    return cipher.open(contentDigest, tenant);
+    return cipher.open(row.contentDigest ?? null, row.tenant);
   } catch {
     return null;
   }
@@ -64,10 +69,10 @@ export const FIND_INBOX_ROWS = {
   name: 'find_inbox_rows',
   text: `
 SELECT (extract(epoch FROM clock.now_at) * 1000)::float8 AS "nowMs", i.tenant, i.module, i.channel,
-  i.dedup_key AS "dedupKey", i.instance_id AS "instanceId", i.content_digest AS "contentDigest"
+  i.dedup_key AS "dedupKey", i.instance_id AS "instanceId", i.content_digest AS "contentDigest", i.is_unhashed AS "isUnhashed"
 FROM (SELECT date_trunc('milliseconds', now()) AS now_at) AS clock
 LEFT JOIN (
-  SELECT k.tenant, k.module, k.channel, k.dedup_key, found.instance_id, found.content_digest
+  SELECT k.tenant, k.module, k.channel, k.dedup_key, found.instance_id, found.content_digest, found.is_unhashed
   FROM (
     SELECT given.tenant, given.module, given.channel, given.dedup_key
     FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS given (tenant, module, channel, dedup_key)
@@ -93,7 +98,7 @@ export const readTurnTime = returningOne<{ readonly nowMs: number }>(READ_TURN_T
 
 /** If no key is found, the statement returns one row that has only the database's time. */
 type FoundRow =
-  | (InboxRow & { readonly nowMs: number })
+  | (InboxRow & StoredDigest & { readonly nowMs: number })
   | { readonly instanceId: null; readonly nowMs: number };
 
 /**
@@ -174,7 +179,7 @@ export async function recordReplies(
   ]);
 }
 
-/** A cleared digest is null, or this and the id of its submission, by which that submission's own retry is still known. */
+/** A cleared digest is null, or begins with this. The id of its submission may follow, by which that submission's own retry is still known. */
 export const CLEARED_DIGEST = 'submission ';
 
 /** A digest ends with the JSON of its terms (engine/turns/content-digest.ts). */
@@ -191,7 +196,7 @@ export function coversSecret(digest: string): boolean {
  * so a row that another transaction has locked is being deleted or encrypted. Uses `inbox_secret_digest`.
  */
 export const clearSecretDigests = (instanceIds: string, condition = 'true'): string => `
-  UPDATE inbox SET content_digest = '${CLEARED_DIGEST}' || (${TERMS} ->> 'submissionId')
+  UPDATE inbox SET content_digest = '${CLEARED_DIGEST}' || (${TERMS} ->> 'submissionId'), may_be_unhashed = false
   WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM inbox
     WHERE instance_id = ANY (${instanceIds}) AND ${COVERS_SECRET} AND ${condition}

@@ -35,7 +35,8 @@ const isAskedFor = (row: string): string =>
   `($2::jsonb -> ${row}.instance_id::text IS NOT NULL OR $2::jsonb -> split_part(${row}.idempotency_key, '.', 1) IS NOT NULL)`;
 
 /**
- * Only the task of an undoable call records its doubts, so any failure of another task counts as one.
+ * Only the task of an undoable call records its doubts, so any failure of another task counts as one. So does any attempt of a
+ * request without `claimed_at`, which a release before 0.8.0 has made.
  * This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile.
  */
 export const LOCK_REQUESTS: Statement = {
@@ -45,7 +46,7 @@ WITH deliveries AS (
   SELECT o.id, o.idempotency_key, o.visible_at,
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
-      OR (${heedsDoubt('o')} AND o.doubt_since IS NOT NULL) AS is_in_doubt,
+      OR (${heedsDoubt('o')} AND (o.doubt_since IS NOT NULL OR (o.claimed_at IS NULL AND ${isInDoubt('o')}))) AS is_in_doubt,
     ${isInDoubt('o')} AS may_have_arrived,
     o.doubt_since IS NOT NULL OR o.attempts > o.judged_attempt + 1 AS has_failed_in_doubt,
     CASE WHEN o.state <> 'poisoned' AND o.attempts > COALESCE(o.failed_attempt, 0) AND o.visible_at > now() THEN 'in-flight'

@@ -23,7 +23,7 @@ import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { raising, reportIncidents, type WithIncident } from '../raised-incidents.ts';
 import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
-import { BEGIN_ATTEMPT, judgeAttempt } from './doubt.ts';
+import { BEGIN_ATTEMPT, judgeAttempt, termsOf } from './doubt.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
 
 /** The attempts are those of `retries`, to which the operator's ceiling has been applied. */
@@ -35,7 +35,8 @@ const CLAIM_ID = 'extract(epoch FROM claimed_at)::text';
 export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
-  (policy ->> 'quotedCount')::integer AS "quotedCount", policy -> 'terms' AS terms, free_attempts AS "freeAttempts",
+  (policy ->> 'quotedCount')::integer AS "quotedCount", ${termsOf('outbox')} AS terms,
+  free_attempts AS "freeAttempts",
   (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs", policy -> 'hasSecrets' AS "hasSecrets",
   ${CLAIM_ID} AS "claimId"`;
 

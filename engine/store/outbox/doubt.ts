@@ -4,7 +4,9 @@
  * D1 An attempt is in doubt from its claim until its outcome is stored. So a request in flight is, and one whose replica has died.
  * D2 Doubt outlasts later failures. It ends with the row, with a conclusive refusal, or with a person's retry under `effect: once`.
  * D3 A request that only reads is never in doubt.
+ * D4 Only a request over HTTP heeds its doubt, because no other receiver can refuse work that it has already done.
  */
+import { DEFAULT_KEY_LIFETIME_MS } from '../../../definitions/model/connector.ts';
 import { returningCount, returningNothing } from '../driver/returning.ts';
 
 /** A row that was requeued before the upgrade has only its error to show that it had attempts. */
@@ -19,13 +21,25 @@ export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_sinc
 /** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */
 export const isInDoubt = (row: string): string => `(${doubtSinceOf(row)} IS NOT NULL)`;
 
-export const heedsDoubt = (row: string): string => `${row}.policy @> '{"terms": {"heedsDoubt": true}}'`;
+export const heedsDoubt = (row: string): string => `${row}.transport = 'http'`;
+
+/**
+ * Builds SQL for the `DeliveryTerms` of the outbox row, which are null unless it goes over HTTP. Releases before 0.9.0 stored calls
+ * without a key lifetime, and those before 0.8.0 stored no terms at all. Such a call has the default lifetime.
+ */
+export const termsOf = (row: string): string => `(CASE WHEN ${heedsDoubt(row)} THEN
+    CASE WHEN ${row}.expects_answer AND COALESCE(${row}.policy #> '{terms,isOnce}', ${row}.policy #> '{terms,isReadOnly}') IS NULL
+      THEN '{"keyLifetimeMs": ${DEFAULT_KEY_LIFETIME_MS}}'::jsonb ELSE '{}' END || COALESCE(${row}.policy -> 'terms', '{}') END)`;
+
+/** Builds SQL for the policy of the row `outbox` with another `address` in its terms. */
+export const policyWithAddress = (address: string): string =>
+  `jsonb_set(policy, '{terms}', COALESCE(policy -> 'terms', '{}') || jsonb_build_object('address', ${address}))`;
 
 export const isOnce = (row: string): string => `${row}.policy @> '{"terms": {"isOnce": true}}'`;
 
 /** Builds the condition that the outbox row is in doubt, and that its service may have forgotten its key. */
 export const isKeyExpired = (row: string): string => `(extract(epoch FROM now() - ${row}.doubt_since) * 1000
-    >= (${row}.policy -> 'terms' ->> 'keyLifetimeMs')::numeric) IS TRUE`;
+    >= (${termsOf(row)} ->> 'keyLifetimeMs')::numeric) IS TRUE`;
 
 /** Builds the condition that the row `outbox` has an open incident with this code. Uses `incident_instance`. */
 export const hasIncident = (code: string): string => `EXISTS (
@@ -59,12 +73,12 @@ WHERE id = $1::uuid AND attempts = $2::integer`,
 /** Ends the doubt about the attempts before this one (D2). */
 export const clearDeliveryDoubt = returningNothing<[id: string, attempt: number]>(CLEAR_DELIVERY_DOUBT);
 
-/** Uses `outbox_pkey`. Release 0.7.0 stored no terms. */
+/** Uses `outbox_pkey`. */
 export const NOTE_DELIVERY_ADDRESS = {
   name: 'note_delivery_address',
   text: `
 UPDATE outbox
-SET policy = jsonb_set(policy, '{terms}', COALESCE(policy -> 'terms', '{}') || jsonb_build_object('address', $3::text))
+SET policy = ${policyWithAddress('$3::text')}
 WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer
 RETURNING id`,
 };

@@ -3,7 +3,7 @@
  * incident always has its row. An operator can also end the wait of a failing delivery for its next attempt.
  */
 import { returningFirst } from '../driver/returning.ts';
-import { doubtSinceOf, hasIncident, IS_ADDRESS_CHANGED, isOnce } from './doubt.ts';
+import { doubtSinceOf, hasIncident, IS_ADDRESS_CHANGED, isOnce, policyWithAddress } from './doubt.ts';
 
 /** The row that was requeued or discarded. */
 export interface RepairedDelivery {
@@ -41,7 +41,7 @@ export const REQUEUE_DELIVERY = {
     `UPDATE outbox
   SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0, claimed_at = now(),
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
-    policy = CASE WHEN NOT $2::boolean AND ${IS_ADDRESS_CHANGED} THEN jsonb_set(policy, '{terms,address}', 'null') ELSE policy END,
+    policy = CASE WHEN NOT $2::boolean AND ${IS_ADDRESS_CHANGED} THEN ${policyWithAddress('NULL::text')} ELSE policy END,
     doubt_since = CASE
       WHEN $2::boolean THEN ${doubtSinceOf('outbox')}
       WHEN ${isOnce('outbox')}

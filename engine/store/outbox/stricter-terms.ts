@@ -3,7 +3,7 @@
  * earlier attempts were made under it. An attempt in flight ends under its old terms, and the next claim reads the new ones.
  */
 import { returningNothing } from '../driver/returning.ts';
-import { isOnce } from './doubt.ts';
+import { isOnce, termsOf } from './doubt.ts';
 
 /** What a channel of the new version says about its service. */
 export interface ChannelTerms {
@@ -14,14 +14,11 @@ export interface ChannelTerms {
   readonly knownChannels: readonly string[] | null;
   /** Null stands for `effect: once`. */
   readonly keyLifetimeMs: number | null;
-  /** The lifetime is the edition's default, which a send does not get. */
+  /** The lifetime is the default, which a send does not get. */
   readonly isDefault: boolean;
-  /** Sends heed doubt from now on. Calls are left to `guardDeliveries`. */
-  readonly heedsDoubt: boolean;
 }
 
-/** Release 0.7.0 stored no terms. */
-const TERMS = `COALESCE(o.policy -> 'terms', '{}')`;
+const TERMS = termsOf('o');
 
 /** Uses `outbox_instance`. A GET or HEAD has recorded no doubt, so any attempt puts it in doubt once it gets `effect: once`. */
 export const ADOPT_CHANNEL_TERMS = {
@@ -29,15 +26,14 @@ export const ADOPT_CHANNEL_TERMS = {
   text: `
 UPDATE outbox AS o
 SET policy = o.policy || jsonb_build_object('terms', CASE
-    WHEN c.lifetime_ms IS NULL THEN (${TERMS} - 'isReadOnly' - 'keyLifetimeMs') || '{"isOnce": true, "heedsDoubt": true}'
+    WHEN c.lifetime_ms IS NULL THEN (${TERMS} - 'isReadOnly' - 'keyLifetimeMs') || '{"isOnce": true}'
     WHEN c.is_default AND NOT o.expects_answer THEN ${TERMS}
-    ELSE ${TERMS} || jsonb_build_object('keyLifetimeMs', LEAST((${TERMS} ->> 'keyLifetimeMs')::bigint, c.lifetime_ms)) END
-    || CASE WHEN c.heeds_doubt AND NOT o.expects_answer THEN '{"heedsDoubt": true}'::jsonb ELSE '{}' END),
+    ELSE ${TERMS} || jsonb_build_object('keyLifetimeMs', LEAST((${TERMS} ->> 'keyLifetimeMs')::bigint, c.lifetime_ms)) END),
   doubt_since = CASE
     WHEN c.lifetime_ms IS NULL AND ${TERMS} -> 'isReadOnly' IS NOT NULL AND o.attempts > 0 THEN o.created_at
     ELSE o.doubt_since END
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::jsonb[], $7::boolean[])
-  AS c (instance_id, module, channel, lifetime_ms, is_default, known_channels, heeds_doubt)
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::jsonb[])
+  AS c (instance_id, module, channel, lifetime_ms, is_default, known_channels)
 WHERE o.instance_id = c.instance_id
   AND o.instance_id = ANY ($1::uuid[])
   AND (o.transport, o.module) = ('http', c.module)
@@ -54,24 +50,5 @@ export const adoptChannelTerms = returningNothing<[terms: readonly ChannelTerms[
     terms.map(({ keyLifetimeMs }) => keyLifetimeMs),
     terms.map(({ isDefault }) => isDefault),
     terms.map(({ knownChannels }) => knownChannels && JSON.stringify(knownChannels)),
-    terms.map(({ heedsDoubt }) => heedsDoubt),
   ],
 });
-
-/** Uses `outbox_instance`. */
-export const GUARD_DELIVERIES = {
-  name: 'guard_deliveries',
-  text: `
-UPDATE outbox AS o
-SET policy = o.policy
-  || jsonb_build_object('terms', jsonb_build_object('heedsDoubt', true, 'keyLifetimeMs', $3::bigint) || ${TERMS})
-WHERE o.instance_id = ANY ($1::uuid[])
-  AND o.idempotency_key IN (SELECT unnest($2::text[]))
-  AND NOT ${isOnce('o')}`,
-};
-
-/** Makes requests heed doubt. Run it after `adoptChannelTerms`, because only a request without a lifetime gets the default. */
-export const guardDeliveries =
-  returningNothing<[instanceIds: readonly string[], keys: readonly string[], defaultLifetimeMs: number]>(
-    GUARD_DELIVERIES,
-  );

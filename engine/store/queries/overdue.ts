@@ -3,7 +3,7 @@ import type { Knex } from 'knex';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { heldOperations, type OperationAccess } from '../operations/operations.ts';
-import { isInDoubt, isOnce } from '../outbox/doubt.ts';
+import { isInDoubt, isOnce, termsOf } from '../outbox/doubt.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
@@ -80,7 +80,7 @@ const REPEAT_COLUMNS = `id, instance_id AS "instanceId", element_id AS "elementI
 
 /** An attempt that the backup lacks began after the last one that it has. */
 const KEY_EXPIRES_AT = `COALESCE(claimed_at, created_at)
-  + (policy -> 'terms' ->> 'keyLifetimeMs')::double precision * interval '1 millisecond'`;
+  + (${termsOf('outbox')} ->> 'keyLifetimeMs')::double precision * interval '1 millisecond'`;
 
 /**
  * Lists the waiting work that may have been done after a backup, and whose receiver may not recognise a repetition, the most

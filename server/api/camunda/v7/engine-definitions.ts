@@ -1,6 +1,5 @@
 /** The `process-definition` routes: list deployed processes and start them. */
 import { quoteText } from '../../../../base/quote-text.ts';
-import { warningHeader } from '../../../../channels/http/headers.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
@@ -189,7 +188,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   );
   const { tenant, module } = deployment;
   const wanted = { processId: process.id, tenant, module, ...placed };
-  const { instanceId, warning } = await services.starts.startProcess(
+  const { instanceId } = await services.starts.startProcess(
     wanted,
     variables,
     idempotencyHeaderOf(request.headers),
@@ -215,7 +214,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
       ? { variables: writeVariables(withSentTimes(process.rules, reading?.variables ?? variables)) }
       : {}),
   };
-  return jsonAnswer(200, view, warningHeader(warning));
+  return jsonAnswer(200, view);
 }
 
 const INSTRUCTION_FIELDS = ['type', 'activityId', 'transitionId', 'variables'];

@@ -13,7 +13,6 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { traceOf } from '../../../../base/http/trace-context.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { warningHeader } from '../../../../channels/http/headers.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { stringifyWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
@@ -25,7 +24,7 @@ import {
   requireWholeTenant,
 } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, theOnly, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
-import type { InboundDelivery, KeyWarning } from '../../../../engine/ports/transport.ts';
+import type { InboundDelivery } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { SUBMISSION_HEADER } from '../../../../engine/store/instances/submissions.ts';
 import { tenantsOf } from '../../../../engine/store/queries/scope.ts';
@@ -72,7 +71,6 @@ type Result = {
   readonly kind: 'Execution' | 'ProcessDefinition';
   readonly instanceId: string;
   readonly tenant: string;
-  readonly warning: KeyWarning | undefined;
 };
 
 export const messageRoute = route(
@@ -97,11 +95,10 @@ async function correlate(
   if (areVariablesWanted) caller.authorize('read');
   const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
   const results = await deliverAll(services, wanted, headers);
-  const warned = warningHeader(results.find(({ warning }) => warning !== undefined)?.warning);
-  if (!isResultWanted) return { ...noContent, headers: warned };
+  if (!isResultWanted) return noContent;
   const views = [];
   for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
-  return jsonAnswer(200, views, warned);
+  return jsonAnswer(200, views);
 }
 
 function readCorrelation(
@@ -209,12 +206,12 @@ async function firstResult(
       requireOneTenant(tenant, receivers);
       const hasRival = models.some((other) => other.row.tenant !== tenant || other.row.module !== module);
       if (wanted.processInstanceId === null && (hasRival || receivers.length > 0)) throw takenOwnKey(module);
-      return { kind: 'Execution', tenant, instanceId: holderId, warning: undefined };
+      return { kind: 'Execution', tenant, instanceId: holderId };
     }
     const first = await inbound.contents.receiverOf(whole, () => httpChannel.checkSender(whole, headers));
     if (first === null) continue;
     requireOneTenant(tenant, receivers);
-    return { kind: 'Execution', tenant, warning: undefined, ...first };
+    return { kind: 'Execution', tenant, instanceId: first };
   }
   return null;
 }
@@ -299,14 +296,14 @@ async function deliverToWait(
       'Another instance has taken a message with this key, so this one has had no effect.',
     );
   const receiverId = outcome.instanceId === instanceId ? clientIdOf(instanceId, callId) : outcome.instanceId;
-  return { kind: 'Execution', instanceId: receiverId, tenant, warning: outcome.warning };
+  return { kind: 'Execution', instanceId: receiverId, tenant };
 }
 
 async function deliverToStart(services: Services, { row }: LiveModel, wanted: Correlation): Promise<Result> {
   // This refuses a second business key among the values, which only a wait allows.
   withBusinessKey({ ...wanted.keys, ...wanted.variables }, wanted.businessKey);
-  const { instanceId, warning } = await services.inbound.deliverNow(wholeRequest(row, wanted));
-  return { kind: 'ProcessDefinition', instanceId, tenant: row.tenant, warning };
+  const { instanceId } = await services.inbound.deliverNow(wholeRequest(row, wanted));
+  return { kind: 'ProcessDefinition', instanceId, tenant: row.tenant };
 }
 
 /** The values by which the message is correlated go to the instance that it starts, and count as content under its key. */

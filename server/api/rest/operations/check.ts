@@ -80,18 +80,8 @@ async function tryOn(
         effects: effects.map(({ message }) => uncoded(message)),
       };
     }
-    const {
-      failure,
-      missingVariables = [],
-      warnings = [],
-      notes = [],
-    } = await instances.preview(instanceId, command);
-    const missing = missingVariables.map(({ name, elementId }) => ({
-      code: null,
-      elementId,
-      message: `${elementId ?? 'the process'} will read ${name}, which the instance lacks`,
-    }));
-    const all = [...missing, ...warnings.map(uncoded)];
+    const { failure, warnings = [], notes = [] } = await instances.preview(instanceId, command);
+    const all = warnings.map(uncoded);
     return { instanceId, isRefused: false, obstacles: failure === null ? all : [failure, ...all], notes };
   } catch (error) {
     if (!(error instanceof EngineError) || refusalKind(error) === 'outage') throw error;

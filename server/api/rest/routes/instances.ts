@@ -19,7 +19,7 @@ import {
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
-import { missingVariablesIn, notesIn, warningsIn } from '../../../../engine/turns/turn-preview.ts';
+import { notesIn, warningsIn } from '../../../../engine/turns/turn-preview.ts';
 import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
@@ -240,7 +240,6 @@ export async function answerCommand(
     instanceId,
     status,
     ...more,
-    ...missingVariablesIn(warnings ?? []),
     ...warningsIn(warnings ?? []),
     ...notesIn(warnings ?? []),
   });

@@ -74,18 +74,14 @@ export const startRoutes: readonly RestRoute[] = [
       ...TURN_CODES,
     ],
     handle: async ({ caller, params, query, body, headers, scope }, { starts }) => {
-      const { instanceId, isDuplicate, warning } = await starts.startProcess(
+      const { instanceId, isDuplicate } = await starts.startProcess(
         { ...params, ...query },
         body,
         keyOf(headers),
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(isDuplicate ? 200 : 201, {
-        instanceId,
-        duplicate: isDuplicate,
-        ...(warning && { warnings: [warning] }),
-      });
+      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
   }),
   defineRoute({
@@ -154,7 +150,7 @@ export const startRoutes: readonly RestRoute[] = [
       'SUTRA.INBOUND.CONTENT_NOT_COMPARED',
     ],
     handle: async ({ params, query, body, caller, headers, scope }, { starts }) => {
-      const { isDuplicate, warning, ...reach } = await starts.throwSignal(
+      const { isDuplicate, ...reach } = await starts.throwSignal(
         query.tenant,
         params.name,
         body,
@@ -162,7 +158,7 @@ export const startRoutes: readonly RestRoute[] = [
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(202, { ...reach, duplicate: isDuplicate, ...(warning && { warnings: [warning] }) });
+      return jsonAnswer(202, { ...reach, duplicate: isDuplicate });
     },
   }),
   defineRoute({
@@ -185,14 +181,14 @@ export const startRoutes: readonly RestRoute[] = [
       ...TURN_CODES,
     ],
     handle: async ({ query, body, caller, headers, scope }, { starts }) => {
-      const { isDuplicate, warning, ...found } = await starts.startByConditions(
+      const { isDuplicate, ...found } = await starts.startByConditions(
         query.tenant,
         body.variables,
         keyOf(headers),
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(200, { ...found, duplicate: isDuplicate, ...(warning && { warnings: [warning] }) });
+      return jsonAnswer(200, { ...found, duplicate: isDuplicate });
     },
   }),
 ];

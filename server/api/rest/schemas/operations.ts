@@ -169,8 +169,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
         },
         warnings: {
           ...checkReasons,
-          description:
-            'These instances would be changed, but then be failed, lack a variable or get a warning.',
+          description: 'These instances would be changed, but then be failed or get a warning.',
         },
         'notes?': listOf(object({ instanceId: uuid, count, ...noteFields })),
       }),

@@ -180,13 +180,6 @@ const waitFields: Readonly<Record<string, Schema>> = {
   partId,
 };
 
-const missingVariables = {
-  'missingVariables?': {
-    ...listOf(object({ name: text, elementId: text })),
-    description: 'Variables that these elements will read, and that the migrated instance cannot have.',
-  },
-};
-
 const warnings = {
   'warnings?': {
     ...listOf(text),
@@ -364,7 +357,6 @@ const instances: Readonly<Record<string, Schema>> = {
     instanceId: uuid,
     deploymentId: text,
     ...dryRunFields,
-    ...missingVariables,
     ...warnings,
     ...notes,
   }),
@@ -383,7 +375,6 @@ const instances: Readonly<Record<string, Schema>> = {
       signals: listOf(object({ elementId: text, name: text })),
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
-      ...missingVariables,
       ...warnings,
       ...notes,
       changes: {

@@ -22,10 +22,8 @@ const startFields: Readonly<Record<string, Schema>> = {
   startEventId: text,
 };
 
-const keyWarnings = { 'warnings?': listOf(object({ code: text, message: text })) };
-
 export const startSchemas: Readonly<Record<string, Schema>> = {
-  StartAnswer: object({ instanceId: uuid, duplicate: flag, ...keyWarnings }),
+  StartAnswer: object({ instanceId: uuid, duplicate: flag }),
   StartAtAnswer: object({
     instanceId: orNull(uuid),
     duplicate: flag,
@@ -63,7 +61,6 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
     instances: { ...count, description: 'How many instances waited for it.' },
     starts: { ...count, description: 'How many start events it starts an instance at.' },
     duplicate: flag,
-    ...keyWarnings,
   }),
   ConditionsAnswer: object({
     started: listOf(object({ ...startFields, instanceId: uuid })),
@@ -72,7 +69,6 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
       description: 'Conditions that have no answer over these variables.',
     },
     duplicate: { ...flag, description: 'The idempotency key was used before: nothing was started now.' },
-    ...keyWarnings,
   }),
   TimerStart: object({
     tenant: text,
