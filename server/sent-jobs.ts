@@ -83,15 +83,11 @@ export class SentJobs implements SentPort {
         'SUTRA.RUN.OUTDATED',
         'a replacement, move or cancellation cannot be replayed; make it again',
       );
-    const { runId, isDuplicate, warnings } = await this.#addJob({
+    const { runId, isDuplicate } = await this.#addJob({
       ...checked,
       job: { ...checked.job, isReplay: true },
     });
-    // The other warnings may name a module that the operator has no right to see.
-    const ofKeys = warnings.find(
-      ({ code }) => code === 'SUTRA.RUN.OUTDATED' || code === 'SUTRA.RUN.INPUT_DIFFERS',
-    );
-    return { instanceId: runId, isDuplicate, ...(ofKeys && { warnings: [ofKeys.message] }) };
+    return { instanceId: runId, isDuplicate };
   }
 
   /** The transaction has had no answer, so the log says when a change came too late. */

@@ -28,8 +28,8 @@ export interface Task<Body = unknown> {
   readonly createdAt: string;
   /** Nobody wants the result after this time, if there is one. It is in RFC 3339, by the engine's clock. */
   readonly deadline: string | null;
-  /** Only a task with a contract has an effect. With `once`, the engine does not repeat an attempt whose outcome is unknown. */
-  readonly effect?: 'unknown' | 'idempotent' | 'once';
+  /** With `once`, the engine does not repeat an attempt whose outcome is unknown. */
+  readonly effect: 'unknown' | 'idempotent' | 'once';
   /** If the channel has a `timeout`, this attempt ends at this time. It is in RFC 3339, by the engine's clock. */
   readonly attemptDeadline?: string;
   /** Present if compensation can undo this call. The engine then takes its outcome even after it has asked the handler to stop. */
@@ -140,7 +140,7 @@ function contractOf({
   undoable,
 }: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline' | 'undoable'> {
   return {
-    ...(effect === 'unknown' || effect === 'idempotent' || effect === 'once' ? { effect } : {}),
+    effect: effect === 'idempotent' || effect === 'once' ? effect : 'unknown',
     ...(typeof attemptDeadline === 'string' ? { attemptDeadline } : {}),
     ...(undoable === true ? { undoable } : {}),
   };

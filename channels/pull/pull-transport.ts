@@ -54,7 +54,6 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const common = { database, defaultLockDurationMs, meter, log };
   const dispatcher = new TaskDispatcher({
     ...common,
-    settleLostLocks: (taskIds): Promise<string>[] => tasks.settleLostLocks(taskIds),
     replicaId,
     gates: [capacityGate],
     serviceList,

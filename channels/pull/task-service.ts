@@ -74,7 +74,7 @@ export interface Fetched {
   readonly release: () => Promise<void>;
 }
 
-/** A completion id, or one of these three fields, gives the failure a receipt on any channel. */
+/** Not every API has these fields of a failure. */
 type Coded = 'code' | 'outcome' | 'retryAfterMs';
 
 export interface Failure
@@ -103,9 +103,6 @@ export interface TaskServiceOptions {
   readonly meter: Meter;
   readonly log: Log;
 }
-
-const FREE_ATTEMPT =
-  'the attempt was not counted, so a task that crashes every worker can repeat for ever; lost-lock: spends, the default of edition 6, counts it';
 
 export class TaskService {
   readonly limits: TaskLimits;
@@ -188,25 +185,17 @@ export class TaskService {
     );
   }
 
-  /** Ends the attempts of tasks whose locks have expired. */
-  settleLostLocks(taskIds: readonly string[]): Promise<'done' | 'gone' | 'busy'>[] {
-    const { calls, meter, log } = this.#options;
-    return calls.settleLostLocks(taskIds).map(async (settled) => {
-      const ended = await settled;
-      if (typeof ended === 'string') return ended;
-      const { taskId, channel, instanceId, hasContract, isFree, standing } = ended;
-      const isFailure = hasContract === true || standing?.isTerminal === true;
-      const { isTerminal } = await this.#leftUnlocked(ended, isFailure ? 'failure' : 'neutral');
-      meter.add('sutra_task_lost_locks_total', 1, { status: isTerminal ? 'TERMINAL' : 'PENDING' });
-      const warning = 'the attempt gave no outcome, and its side effects may have happened';
-      const notice = isFree === true && !isTerminal && { notice: FREE_ATTEMPT };
-      log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning, ...notice });
-      return 'done';
-    });
-  }
-
+  /** Ends the attempt of a task whose lock has expired. */
   async settleLostLock(taskId: string): Promise<'done' | 'gone' | 'busy'> {
-    return (await this.settleLostLocks([taskId])[0]) ?? 'gone';
+    const { calls, meter, log } = this.#options;
+    const ended = await calls.settleLostLock(taskId);
+    if (typeof ended === 'string') return ended;
+    const { channel, instanceId } = ended;
+    const { isTerminal } = await this.#leftUnlocked(ended, 'failure');
+    meter.add('sutra_task_lost_locks_total', 1, { status: isTerminal ? 'TERMINAL' : 'PENDING' });
+    const warning = 'the attempt gave no outcome, and its side effects may have happened';
+    log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning });
+    return 'done';
   }
 
   /** Lets the lock last for `lockDurationMs` from now. A worker that has seen the stop may extend that of an interrupted call. */
@@ -269,7 +258,7 @@ export class TaskService {
   }
 
   /**
-   * Locks one task by its id, even before its retry time. A lock of the same worker is replaced.
+   * Locks one task by its id. `LOCK_TASK` says when that may come before its retry time, or replace the same worker's lock.
    * @param release the digest of a registered worker's release
    * @throws EngineError LOCK_HELD, TERMINAL, NOT_FOUND, WITHDRAWN, NOT_LOCKABLE; SUTRA.WORKER.RELEASE_REQUIRED, FULL
    */
@@ -294,20 +283,19 @@ export class TaskService {
     lockDurationMs: number,
     release?: string,
   ): Promise<HeldLock & { readonly lockToken: string }> {
-    const { database } = this.#options;
+    const { database, dispatcher } = this.#options;
     const lockToken = newToken();
     const tokenHash = hashToken(lockToken);
-    let checkedDeploymentId: string | null = null;
-    // A second attempt can succeed: the obstacle may have gone, or it was an expired lock or a contract's unchecked pin.
+    // A second attempt can succeed: the obstacle may have gone, or it was an expired lock.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
+      const checkedDeploymentId = await checkPin(database, dispatcher, taskId, release);
       const held = await withinCapacity(database, workerId, taskId, (connection) =>
         lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
       );
       if (held !== null) return { lockToken, ...held };
       const { lockStatus, refusal, task } = await explainTask(database, { taskId, workerId });
       if (refusal !== null && lockStatus !== 'LOCK_LOST') throw refusal;
-      if (task?.terms === null && task.lockOwner !== null) await this.settleLostLock(taskId);
-      checkedDeploymentId ??= await checkPin(database, this.#options.dispatcher, taskId, release);
+      if (task !== undefined && task.lockOwner !== null) await this.settleLostLock(taskId);
     }
     const why =
       'cannot be locked now: its instance has failed, its deadline has passed, or its contract does not allow another attempt yet';
@@ -336,13 +324,12 @@ export class TaskService {
     // A Camunda 8 worker extends its lock by this way, without saying who it is.
     if (change.lockDurationMs !== null) await markToldToStop(this.#options.database, taskId);
     const { lockStatus, task } = await this.#explain(taskId);
-    const terms = task?.terms ?? null;
     const { retries } = change;
-    if (terms === null || retries === null) throw taskRefusal('LOCK_LOST', taskId);
+    if (task === undefined || retries === null) throw taskRefusal('LOCK_LOST', taskId);
     if (
       lockStatus !== 'TERMINAL' ||
       retries === 0 ||
-      terms.effect === 'once' ||
+      task.terms.effect === 'once' ||
       change.lockDurationMs !== null
     ) {
       const why =
@@ -413,7 +400,7 @@ export class TaskService {
     if (discarded === null) {
       const { task } = await this.#explain(taskId);
       const why =
-        task?.terms?.isStep === true
+        task?.terms.isStep === true
           ? 'is a step of a run; cancel the step instead'
           : 'has suspended its instance; retry or resolve it, or move or cancel the instance';
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);

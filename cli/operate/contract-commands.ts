@@ -140,7 +140,7 @@ const attemptColumns: readonly Column<Row>[] = [
 
 function attemptsCommand(): Command {
   return operateCommand('instance attempts')
-    .description("List the receipts and lost locks of an instance's tasks that have a contract.")
+    .description("List the receipts and lost locks of an instance's tasks.")
     .argument('<id>', 'the instance', uuid)
     .action((id: string, options: OperateOptions) =>
       runAgainstEngine(options, async (client) => {

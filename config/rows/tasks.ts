@@ -112,11 +112,13 @@ export const taskRows = {
   'sutra.external-task.max-attempts': {
     field: 'externalTask.maxAttempts',
     kind: 'integer',
-    default: null,
+    // A guess. With locks of 30 s, workers may crash for ten minutes before their tasks need a person.
+    default: '20',
     min: 1,
     max: 1_000_000,
     meaning:
-      'After this many expired locks in a row, a task is out of attempts, because it seems to crash its workers. Unset: no limit.',
+      'After this many expired locks in a row that use no attempt, a task is out of attempts, because it seems to crash its workers. ' +
+      'If its `retry` leaves it more attempts, it gets that many.',
   },
   'sutra.run.refuse-misplaced-jobs': {
     field: 'run.refusesMisplacedJobs',

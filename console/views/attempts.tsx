@@ -6,7 +6,7 @@ import { Card } from '../components/layout.tsx';
 import { Table } from '../components/table.tsx';
 import { Status, Time, TwoLines } from '../components/values.tsx';
 
-/** Loads the receipts and lost locks of an instance's tasks. Only channels with a contract keep them. */
+/** Loads the receipts and lost locks of an instance's tasks. */
 export function useAttempts(instanceId: string | null) {
   const url = instanceId === null ? null : path`/sutra/instances/${instanceId}/attempts`;
   return useApi<{ attempts: readonly (Attempt & { taskId: string })[] }>(url).data?.attempts ?? [];

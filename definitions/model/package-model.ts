@@ -53,7 +53,7 @@ export interface TaskPolicy {
   readonly credentials?: ReadonlyMap<string, string>;
   /** The codes of the BPMN errors that workers throw. Without this, they may throw any. */
   readonly errors?: readonly string[];
-  /** This is absent if the channel uses none of a contract's keys. */
+  /** This is absent if the channel has the default contract. */
   readonly contract?: TaskContract;
   /** The channel has no `task` of its own, so all options come from the file's `defaults`. */
   readonly hasOnlyDefaults?: true;

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { withSortedKeys } from '../data/formats/compile-schema.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../model/task-contract.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
 
 export interface ContractDocument {
@@ -13,10 +13,13 @@ export interface ContractDocument {
   readonly output: Readonly<Record<string, unknown>> | string | null;
 }
 
-/** Returns the terms of the channel's contract, which its keys or the package's edition give it, or undefined if it has none. */
-export function contractTermsOf(model: PackageModel, channel: ChannelDefinition): TaskTerms | undefined {
-  const hasWorkers = transportKindOf(channel)?.hasWorkers === true;
-  return channel.task?.contract?.terms ?? (hasWorkers ? editionTermsOf(model) : undefined);
+/** Whether the channel hands out tasks. Every such channel has a contract, even if it states none of its terms. */
+export function hasContract(channel: ChannelDefinition): boolean {
+  return transportKindOf(channel)?.hasWorkers === true;
+}
+
+export function contractTermsOf({ task }: ChannelDefinition): TaskTerms {
+  return task?.contract?.terms ?? DEFAULT_TERMS;
 }
 
 export function contractDocumentOf(model: PackageModel, channel: ChannelDefinition): ContractDocument {

@@ -330,7 +330,7 @@ async function carry(
   // A completion without a result brings the task's own body, which is decoded below.
   for (const { body, instanceId } of tasks)
     state.size.add(DECODED_BYTES_PER_BYTE * (body?.length ?? 0), instanceId);
-  await state.lock(tasks.filter(({ terms }) => terms?.isStep !== true).map((task) => task.instanceId));
+  await state.lock(tasks.filter(({ terms }) => terms.isStep !== true).map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
   if (locked.receipts.size > 0) await state.loadModels(revokedDeploymentIds(locked));
   const { planCompletion, retryDefaults } = options;

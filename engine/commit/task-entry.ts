@@ -19,7 +19,7 @@ function cutText(text: string): string {
 /** Returns null if the history does not record this end of an attempt. */
 export function taskEntry({ task, next, call, plan }: AttemptEnd): JournalEntry | null {
   // A job has no instance, and so no history.
-  if (task === undefined || task.terms?.isStep === true) return null;
+  if (task === undefined || task.terms.isStep === true) return null;
   const { action, completionId } = call;
   const { elementId } = task;
   if (action.kind === 'rearm' && action.replay !== undefined) {

@@ -73,7 +73,7 @@ export class Triage {
     // Only a result is recorded in the inbox. After any other outcome, a later attempt has a key of its own.
     if (task === undefined || outcomeOf(turn.settles)?.kind !== 'completed') return null;
     // A job's result is no message, and its key is unique only within its run.
-    if (task.terms?.isStep === true) return null;
+    if (task.terms.isStep === true) return null;
     return { tenant: task.tenant, module: task.module, channel: task.channel, dedupKey: task.idempotencyKey };
   }
 

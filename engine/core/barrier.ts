@@ -4,7 +4,7 @@
  *
  * - A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
  *   its idempotency key.
- * - A failed instance keeps the outcome of a contract's task or of an HTTP request in the call's wait. All kept outcomes are applied by the
+ * - A failed instance keeps the outcome of a task or of an HTTP request in the call's wait. All kept outcomes are applied by the
  *   turn that removes the last failure, before any timer that became due meanwhile.
  * - Resuming one call leaves every other failure as it is.
  * - A blocked instance is failed permanently. It can only be cancelled.

@@ -5,7 +5,7 @@ import {
   contractDifferences,
   contractDigest,
   contractDocumentOf,
-  contractTermsOf,
+  hasContract,
   type ContractDocument,
 } from '../../definitions/package/contract-document.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -17,7 +17,7 @@ import { findContracts, insertContracts } from '../store/contracts.ts';
  */
 export async function recordContracts(runner: StatementRunner, model: PackageModel): Promise<void> {
   const declared = versionedIn(model)
-    .filter((channel) => contractTermsOf(model, channel) !== undefined)
+    .filter(hasContract)
     .map((channel) => {
       const document = contractDocumentOf(model, channel);
       return { channel: channel.name, digest: contractDigest(document), document: JSON.stringify(document) };
@@ -31,7 +31,7 @@ function versionedIn({ channels }: PackageModel): readonly ChannelDefinition[] {
 }
 
 /**
- * A channel without a contract is compared too, or deleting its `task:` block would turn `effect: once` off.
+ * A channel of another transport is compared too, or changing its transport would turn `effect: once` off.
  * @throws EngineError SUTRA.DEPLOYMENT.CONTRACT_CHANGED
  */
 export async function checkContracts(runner: StatementRunner, model: PackageModel): Promise<void> {

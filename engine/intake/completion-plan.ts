@@ -60,7 +60,7 @@ export function planCompletion(
       mustBeCall(task);
       return toCall(task, callErrorOf(task.idempotencyKey, outcome, model, find));
     }
-    if (task.terms?.isStep === true && outcome.result === null) return NO_TARGETS;
+    if (task.terms.isStep === true && outcome.result === null) return NO_TARGETS;
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
     const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
     const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);
@@ -72,7 +72,7 @@ export function planCompletion(
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;
       return toCall(task, stimulus);
     }
-    if (task.terms?.isStep === true) return NO_TARGETS;
+    if (task.terms.isStep === true) return NO_TARGETS;
     const route = deployments.route(task.tenant, task.module, task.channel);
     const starts = route === undefined ? [] : startsOf(route, message);
     if (route === undefined || (starts.length === 0 && !route.hasMessageWaits)) return NO_TARGETS;
@@ -102,7 +102,7 @@ function withScopes(given: InboundMessage, result: TaskResult | null): InboundMe
 function mustBeCall(task: TaskRecord): void {
   if (task.expectsAnswer) return;
   const why =
-    task.terms?.isStep === true
+    task.terms.isStep === true
       ? 'it is a job, and has no process to catch the error'
       : `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
   throw new EngineError(

@@ -67,8 +67,6 @@ export interface ReplayedLetter {
   readonly instanceId: string;
   /** The message had already been accepted earlier, so the replay did nothing. */
   readonly isDuplicate: boolean;
-  /** Says that a replayed job may have replaced a later one. */
-  readonly warnings?: readonly string[];
 }
 
 export type SentJob = Pick<SentRow, 'id' | 'tenant' | 'module' | 'channel' | 'body'>;

@@ -106,7 +106,7 @@ export class RequestSecrets implements NoteHiding {
   async #ofTask(taskId: string): Promise<Secrets | null> {
     const task = await readExternalTask(this.#deps.database, taskId);
     // A job has no variables.
-    if (task?.terms?.isStep === true) return noSecrets();
+    if (task?.terms.isStep === true) return noSecrets();
     return task && this.of(task);
   }
 

@@ -2,7 +2,6 @@
  * Passes reports and operators' actions on tasks to `endAttempt`, and commits its decisions in the cheapest way.
  *
  * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
- * The row comes from the row cache if it is there, and is read otherwise.
  * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
  * C3 A refused call fails no other call.
  * C4 If a failure or a BPMN error may quote a sensitive value, its task's secrets are read before it is decided.
@@ -26,7 +25,6 @@ import { readTasks } from '../store/tasks/settle.ts';
 import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
 import { knownTask, mayRepeat, withReceipts, type KnownTasks } from '../tasks/known-tasks.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
-import { keepsAttempt } from '../tasks/receipts.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
@@ -86,13 +84,10 @@ export class TaskCalls implements TaskCallPort {
     return Promise.allSettled(calls.map((call) => this.#answer(call, answers, shardKey)));
   }
 
-  settleLostLocks(taskIds: readonly string[]): Promise<TaskAnswer | 'gone' | 'busy'>[] {
-    const calls = taskIds.map((taskId) => byNoWorker(taskId, { kind: 'lockLost' }));
-    const answers = this.#withoutTurn(calls);
-    return calls.map(async (call) => {
-      const answer = (await answers).get(call) ?? (await this.#turn(call, call.taskId));
-      return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : this.#ended(call, answer);
-    });
+  async settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'> {
+    const call = byNoWorker(taskId, { kind: 'lockLost' });
+    const answer = (await this.#withoutTurn([call])).get(call) ?? (await this.#turn(call, taskId));
+    return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : this.#ended(call, answer);
   }
 
   /** Prefers the task's instance as the shard key. If its tasks went into two batches, each would keep finding it locked. */
@@ -123,22 +118,12 @@ export class TaskCalls implements TaskCallPort {
   async #withoutTurn(calls: readonly TaskCall[]): Promise<Answers> {
     const { remembered } = this.#options;
     const answers: Answers = new Map();
+    // A remembered task is of no use here, because the record of its attempt needs the database's time.
+    for (const { taskId } of calls) remembered.forgetTask(taskId);
     try {
-      const guesses = calls.flatMap((call) => {
-        // Only this write confirms the remembered deployment, which a migration can replace by one with sensitive values.
-        const lacksFinder = this.#lacksFinder(call) && !this.secrets.isKnownPlain(call.taskId);
-        const task = remembered.takeTask(call.taskId);
-        // The cached task cannot be used if the attempt is recorded, because that record needs the database's time.
-        if (task === undefined || keepsAttempt(task, call)) return [];
-        if (lacksFinder) return [];
-        return endAttempt({ task, receipts: [] }, call, this.#rules(NaN));
-      });
-      await this.#write(guesses, answers);
-      const left = calls.filter((call) => !answers.has(call));
-      if (left.length === 0) return answers;
-      const { known, readMs } = await this.#read(left);
+      const { known, readMs } = await this.#read(calls);
       const rules = this.#rules(readMs);
-      const decisions = left.map((call) => {
+      const decisions = calls.map((call) => {
         const decision = endAttempt(knownTask(known, call.taskId), this.#withFinder(call), rules);
         if (decision.kind !== 'end' && decision.kind !== 'invalid') answers.set(call, decision);
         return decision.kind === 'end' ? { ...decision, call } : decision;
@@ -217,7 +202,7 @@ function mayNeedNoTurn({ action }: TaskCall): boolean {
 function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
   const { task, isTerminal } = decision.next;
-  if (task.terms?.isStep === true && (isTerminal || task.state === 'failed')) return false;
+  if (task.terms.isStep === true && (isTerminal || task.state === 'failed')) return false;
   // The incident needs the last error without its hidden parts, and only a turn reads that error.
   if (decision.call.action.kind === 'exhaust' && task.policy.hidden?.message) return false;
   return decision.plan.settlesOnly;

@@ -24,7 +24,7 @@ export interface LockProof {
 /** A report identifies the worker and the attempt whose outcome it carries. */
 export interface TaskReport extends LockProof {
   readonly completionId: string | null;
-  /** Treats any task as if it had a contract with `bad-result: terminal`. */
+  /** Treats any task as if it had `bad-result: terminal`. */
   readonly isStrict?: true | undefined;
 }
 
@@ -207,12 +207,8 @@ export interface TaskFacts {
   readonly deploymentId?: string;
   /** The start of the lock that the call has ended. It is absent whenever `deploymentId` is. */
   readonly lockedAt?: Date | null;
-  /** Only a task under a contract has a receipt. The instance has received the outcome only if its status is `completed`. */
+  /** A worker's report has a receipt. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
-  /** This says whether the task has a contract, and is set only for a lost lock. */
-  readonly hasContract?: boolean;
-  /** This says whether the task has `lost-lock: free`, and is set only for a lost lock. */
-  readonly isFree?: boolean;
   /** This is set if the call has left the task in place without a lock. */
   readonly standing?: TaskStanding;
 }
@@ -268,6 +264,6 @@ export interface TaskCallPort {
   call(call: TaskCall): Promise<TaskAnswer>;
   /** Runs one call for each task, in order and in few commits. A refused call fails no other. */
   callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]>;
-  /** Ends the attempts whose locks have expired. The result is `gone` for a task that no longer has an expired lock. */
-  settleLostLocks(taskIds: readonly string[]): Promise<TaskAnswer | 'gone' | 'busy'>[];
+  /** Ends the attempt whose lock has expired. The result is `gone` if the task no longer has an expired lock. */
+  settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'>;
 }

@@ -68,26 +68,12 @@ export const runCodes = {
       "A warning: the job was added, but without the default task options of its module's package, which lacks the job's channel.",
     remedy: "Declare the channel in the package's channels.yaml, or correct the channel's name in the job.",
   },
-  'SUTRA.RUN.EARLIER_EDITION': {
-    httpStatus: 422,
-    retry: 'never',
-    meaning:
-      "A warning: the job was added, but its channel's task options make it treat an expired lock or an invalid result as a call does.",
-    remedy: 'Write the key that the message names on the channel, or give the package edition 5.',
-  },
   'SUTRA.RUN.OVER_CEILING': {
     httpStatus: 400,
     retry: 'after-change',
     meaning: "A warning: the job was added, but a delay of its retry exceeds the operator's ceiling.",
     remedy:
       'Give its retry a lower `delay` and `maxDelay`, or have sutra.external-task.max-retry-timeout raised.',
-  },
-  'SUTRA.RUN.INPUT_DIFFERS': {
-    httpStatus: 409,
-    retry: 'never',
-    meaning:
-      'A warning: an earlier job has this idempotency key, but another input, time or channel. No job was added.',
-    remedy: 'If this is other work, add it again with a key of its own.',
   },
   'SUTRA.RUN.AFTER_DEBOUNCED': {
     httpStatus: 422,
@@ -100,9 +86,9 @@ export const runCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace or debounce whose run has been deleted. Up to edition 5 such a job with debounce gets this as a warning, and is added without replacing another.',
+      'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace or debounce whose run has been deleted.',
     remedy:
-      'If the request still applies, make it again with a new idempotency key, and discard its dead letter. After the warning, cancel the added job by its id if it is stale.',
+      'If the request still applies, make it again with a new idempotency key, and discard its dead letter.',
   },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,

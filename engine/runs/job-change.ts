@@ -17,7 +17,6 @@ import { lockRuns, updateRuns } from '../store/runs/runs.ts';
 import { mayBeQueued } from '../store/send-queue.ts';
 import type { ChannelAddress } from './channel-package.ts';
 import { hashOf, storedKeyOf } from './job-key.ts';
-import type { JobWarning } from './refusals.ts';
 
 /** The inbox has the answers under this channel. No channel of a package has such a name. */
 const INBOX_CHANNEL = '(job)';
@@ -43,8 +42,6 @@ export interface Replacement extends KeyRequest {
   readonly isDebounced: boolean;
   /** The job comes from a dead letter. */
   readonly isReplay: boolean;
-  /** An outdated job is refused. Otherwise it is added beside the job of its key, with a warning. */
-  readonly isStrict: boolean;
 }
 
 export interface JobChange extends KeyRequest {
@@ -102,7 +99,7 @@ export function requireKey(idempotencyKey: string | null): string {
 }
 
 /**
- * Admits a new job with `replace` or `debounce`, under the lock of its key (C4, C5). Returns the warning for an outdated one.
+ * Admits a new job with `replace` or `debounce`, under the lock of its key (C4, C5).
  * @param runKey the idempotency key of the job's run. Without one, no repeat can create that run again.
  * @throws EngineError SUTRA.RUN.OUTDATED, SUTRA.RUN.BUSY
  */
@@ -110,24 +107,20 @@ export async function admitReplacement(
   transaction: Transaction,
   request: Replacement,
   runKey: string | null,
-): Promise<JobWarning | undefined> {
-  const { key, isDebounced, isReplay, isStrict } = request;
+): Promise<void> {
+  const { key, isDebounced, isReplay } = request;
   const row = { ...inboxKeyOf(request, `replace ${runKey ?? ''}`), instanceId: newId(), reply: null };
   const [insertedCount, holders] = await Promise.all([
     runKey === null ? null : insertInboxRows(transaction, [row]),
     isReplay ? lockDebounceKeys(transaction, [storedKeyOf(request, key)]) : [],
     isDebounced ? null : refuseOvertaking(transaction, request),
   ]);
-  if (insertedCount !== 0 && holders.length === 0) return undefined;
+  if (insertedCount !== 0 && holders.length === 0) return;
   const cause =
     insertedCount === 0
       ? 'an earlier job with this key had the same idempotency key, and its run has been deleted'
       : 'this job comes from a dead letter, and another one has its key';
-  if (isStrict) throw new EngineError('SUTRA.RUN.OUTDATED', `no job was added: ${cause}`);
-  return {
-    code: 'SUTRA.RUN.OUTDATED',
-    message: `the job was added, but has replaced none, because that one could be later: ${cause}`,
-  };
+  throw new EngineError('SUTRA.RUN.OUTDATED', `no job was added: ${cause}`);
 }
 
 async function refuseOvertaking(transaction: Transaction, request: KeyRequest): Promise<void> {

@@ -2,20 +2,20 @@
  * The task of a job. It is made as a process would send it, so that a channel's and a service's policy apply alike.
  *
  * T1 Attempts come from the job, else the channel, else its service, else the preset `standard`. The timeout likewise.
- * T2 A job's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
 import type { TraceContext } from '../../base/http/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
 import { jobTermsOf } from '../../definitions/model/job-defaults.ts';
 import type { RetrySettings } from '../../definitions/model/retry.ts';
-import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
+import type { TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { RetryCeilings } from '../../definitions/package/over-ceilings.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';
 import { JOB_ELEMENT, type JobTime } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
+import { termsOf } from '../store/tasks/stored-terms.ts';
 import type { JobOrder } from './job-order.ts';
 import type { ServedChannel } from './run-channels.ts';
 
@@ -82,14 +82,14 @@ export function jobTask(
 ): JobTask {
   const row = taskOn(making, served, run, wishes);
   const { task } = served.channel;
-  const given = (row.policy as Partial<JobTask['policy']>).contract ?? DEFAULT_TERMS;
+  const given = termsOf(row.policy);
   const hasRetryPolicy = given.backoff !== null || (task?.retryTimeoutMs ?? null) !== null;
   const fallback = hasRetryPolicy ? null : BACKOFF_PRESETS.standard;
   const contract: TaskTerms = {
     isStep: true,
     policyVersion: making.services.ofChannel(served.model, served.channel)?.policyVersion ?? 0,
     ...given,
-    ...jobTermsOf(served.model, served.channel),
+    ...jobTermsOf(served.channel),
     onTerminal: 'wait',
     timeoutMs: wishes.timeoutMs ?? given.timeoutMs,
     backoff: given.backoff ?? fallback,

@@ -38,7 +38,7 @@ import { insertTasks } from '../store/tasks/tasks.ts';
 import { admitReplacement, type JobChangeOptions, type Replacement } from './job-change.ts';
 import { findRepeated, differenceOf, storedForms, type JobKey } from './job-key.ts';
 import type { JobTask } from './job-task.ts';
-import { runNotFound, jobNotFound, type JobWarning } from './refusals.ts';
+import { runNotFound, jobNotFound } from './refusals.ts';
 
 /** A run's jobs are limited, because cancelling or deleting it is a single transaction. */
 export const MAX_JOBS = 10_000;
@@ -55,7 +55,6 @@ export interface AddedJob {
   readonly isDuplicate: boolean;
   /** Names the parts in which a duplicate differs from the earlier job. */
   readonly difference: string | null;
-  readonly outdated?: JobWarning;
 }
 
 export interface WantedJob {
@@ -167,9 +166,8 @@ export class JobWriter {
         if (timed.length > 0) writes.push(delayJobs(transaction, timed).then(noteDelayed));
         // A job may also replace one of this very batch, whose run must then end too.
         const changedRunIds = [...earlierRunIds];
-        const outdatedIds = new Set(placed.filter(isOutdated).map(({ task }) => task.id));
         for (const { job, debounce } of added) {
-          if (debounce === null || outdatedIds.has(job.id)) continue;
+          if (debounce === null) continue;
           changedRunIds.push(job.runId);
           const { key, maxWaitMs } = debounce;
           writes.push(replaceJob(transaction, job.id, job.runId, key, maxWaitMs).then(noteDelayed));
@@ -196,12 +194,7 @@ async function checkReplacement(
   if (replacement === null || answer === undefined || answer instanceof EngineError || answer.isDuplicate)
     return;
   const runKey = newRun?.storedKey ?? runs.get(task.instanceId)?.storedKey ?? null;
-  const outdated = await admitReplacement(transaction, replacement, runKey);
-  if (outdated !== undefined) addition.answer = { ...answer, outdated };
-}
-
-function isOutdated({ answer }: Addition): boolean {
-  return !(answer instanceof EngineError) && answer?.outdated !== undefined;
+  await admitReplacement(transaction, replacement, runKey);
 }
 
 function answerOf({ task, answer = runNotFound(task.instanceId) }: Addition): AddedJob {

@@ -9,7 +9,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
-import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
+import type { TaskTerms } from '../../definitions/model/task-contract.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import { requirePlace } from '../deployments/scope-checks.ts';
@@ -19,9 +19,10 @@ import { reopenDeployments } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.ts';
+import { termsOf } from '../store/tasks/stored-terms.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
-import { jobTask, taskOn, type JobTask, type TaskMaking } from './job-task.ts';
+import { jobTask, taskOn, type TaskMaking } from './job-task.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 import { upgradeChanges } from './upgrade-changes.ts';
 
@@ -138,7 +139,7 @@ export class Replays {
   /** Lists the upgrade to the version `only`, or to every version if that is null. */
   async #upgradesOf(task: ReplayableTask, only: string | null): Promise<Upgrade[]> {
     // The result of a plain send goes to whoever listens on its channel, so the channel is part of the model.
-    if (!task.expectsAnswer && task.terms?.isStep !== true) return [];
+    if (!task.expectsAnswer && task.terms.isStep !== true) return [];
     const [name] = splitVersion(task.channel);
     const own = await this.#options.registry.model(task.deploymentId);
     const input = parseExactJson(task.body);
@@ -151,7 +152,7 @@ export class Replays {
       const { inputSchemaName = null, terms } = channel.task?.contract ?? {};
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
       const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
-      const make = task.terms?.isStep === true ? jobTask : taskOn;
+      const make = task.terms.isStep === true ? jobTask : taskOn;
       // On a channel with limits for each key, claims find tasks by their key. A task without one uses its own id.
       const key = channel.task?.keyLimit && { fairnessKey: task.id };
       const wishes = {
@@ -167,7 +168,7 @@ export class Replays {
       return {
         served,
         change: { channel: newTask.channel, deploymentId, version: newTask.version, policy },
-        terms: (policy as Partial<JobTask['policy']>).contract ?? DEFAULT_TERMS,
+        terms: termsOf(policy),
         version,
         inputError,
         isForbidden: terms?.isReplayForbidden === true,

@@ -3,16 +3,12 @@
  *
  * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
  *    draining package, and one that was made for a job.
- * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
- * C3 While a job exists, a contract or a generated package is live. Replicas look for lost locks only then.
+ * C2 A name that nothing declares gets a channel with the default terms, unless it was a published or frozen contract once.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runInSlices } from '../../base/steps.ts';
-import { GENERATED_EDITION, keptMeaning } from '../../definitions/edition.ts';
-import { channelUsesOf, isUsedByProcess } from '../../definitions/model/channel-uses.ts';
-import { lostJobDefaults } from '../../definitions/model/job-defaults.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { pull } from '../../definitions/notations/channels/transports.ts';
@@ -92,10 +88,9 @@ export class RunChannels {
       this.#logged.add(served.channel);
       this.#options.log.warn('job.misplaced', { notice: warnings[0].message, ...address });
     }
-    const advice = getOrAdd(this.#advice, served, () => [
-      ...adviceFor(served),
-      ...(served.source === 'step' ? missedDefaults(address, this.#options.registry.live()) : []),
-    ]);
+    const advice = getOrAdd(this.#advice, served, () =>
+      served.source === 'step' ? missedDefaults(address, this.#options.registry.live()) : [],
+    );
     return { served, warnings: [...warnings, ...advice] };
   }
 
@@ -165,7 +160,7 @@ export class RunChannels {
     const { database, registry, ceilings, ceilingGuard, published } = this.#options;
     const files = channelPackage(address, draft);
     const { model, findings } = await runInSlices(
-      packageSteps(filesOf(files), { ceilings, edition: GENERATED_EDITION, isGenerated: true }),
+      packageSteps(filesOf(files), { ceilings, isGenerated: true }),
     );
     const channel = model?.channels.get(address.channel);
     if (model === null || channel === undefined) {
@@ -234,13 +229,6 @@ function declarationsOf(index: ReadonlyMap<string, ServedChannel>): Map<string, 
     getOrAdd(declarations, channel.name, () => []).push({ channel: channel.name, ...model.identity });
   }
   return declarations;
-}
-
-/** Lint takes a channel that a process uses for one without jobs, so only a job can bring this warning. */
-function adviceFor({ model, channel }: ServedChannel): readonly JobWarning[] {
-  const effect = lostJobDefaults(model, channel);
-  if (effect === null || !isUsedByProcess(channelUsesOf(model), channel.name)) return [];
-  return [{ code: 'SUTRA.RUN.EARLIER_EDITION', message: keptMeaning(effect).message }];
 }
 
 function missedDefaults(

@@ -4,7 +4,6 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { drawRandom } from '../../base/random-bytes.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
@@ -68,7 +67,7 @@ export interface JobRequest
   readonly submissionId?: string | undefined;
 }
 
-export interface EnqueuedJob extends Omit<AddedJob, 'difference' | 'outdated'> {
+export interface EnqueuedJob extends Omit<AddedJob, 'difference'> {
   readonly warnings: readonly JobWarning[];
 }
 
@@ -142,18 +141,17 @@ export class Runs {
    * @throws EngineError SUTRA.RUN.*
    */
   async enqueue(run: RunHead, request: JobRequest, reach: Scope): Promise<EnqueuedJob> {
-    const { wanted, warnings, isStrict } = await this.#prepare(run, request, reach);
-    const { difference, outdated, ...added } = await this.#writer.add(wanted);
+    const { wanted, warnings } = await this.#prepare(run, request, reach);
+    const { difference, ...added } = await this.#writer.add(wanted);
     if (added.isDuplicate && isMarkedBy(request.submissionId, added.id))
       return { warnings, ...added, isDuplicate: false };
-    if (difference === null) return { warnings: this.#withOutdated(warnings, run, outdated), ...added };
+    if (difference === null) return { warnings, ...added };
     const { channel } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
     const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its ${difference} differs`;
     const attributes = { runId: run.id, stepId: added.id, retryable: false };
-    if (isStrict) throw new EngineError('SUTRA.INBOUND.KEY_REUSED', message, { attributes });
-    return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
+    throw new EngineError('SUTRA.INBOUND.KEY_REUSED', message, { attributes });
   }
 
   /**
@@ -182,7 +180,7 @@ export class Runs {
           id: stored.id,
           idempotencyKey: stored.idempotencyKey,
           isDuplicate: false,
-          warnings: this.#withOutdated(warnings, head, stored.outdated),
+          warnings,
         };
       const { earlier } = stored;
       if (earlier === null) continue;
@@ -191,13 +189,6 @@ export class Runs {
       if (!earlier.isFinished) await this.finish(earlier.id);
       return { runId: earlier.id, ...job };
     }
-  }
-
-  /** The warning is logged too, because a job that comes by SQL gets no answer. */
-  #withOutdated(warnings: readonly JobWarning[], run: RunHead, outdated?: JobWarning): readonly JobWarning[] {
-    if (outdated === undefined) return warnings;
-    this.#options.log.warn('job.outdated', { runId: run.id, warning: outdated.message });
-    return [...warnings, outdated];
   }
 
   /** A refused job must store no run, but may repeat a job that was accepted before the ceiling applied. */
@@ -214,7 +205,6 @@ export class Runs {
   ): Promise<{
     readonly wanted: WantedJob;
     readonly warnings: readonly JobWarning[];
-    readonly isStrict: boolean;
   }> {
     const { channel, input, after, debounce = null } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
@@ -227,11 +217,10 @@ export class Runs {
     const task = jobTask(this.#options, served, run, settingsOf(request, order, key.given));
     const { warnings: overCeiling, refusal } = checkDelays(this.#options, task, request);
     const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
-    const isStrict = hasBehaviour(served.model, 'one-content-for-a-key');
-    const replacement = replacementOf(address, request, isStrict);
+    const replacement = replacementOf(address, request);
     const marked = markedBy(request.submissionId, task);
     const wanted = { task: marked, key, after, debounce: keyed, replacement, refusal };
-    return { wanted, warnings: [...warnings, ...overCeiling], isStrict };
+    return { wanted, warnings: [...warnings, ...overCeiling] };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
@@ -294,8 +283,7 @@ export class Runs {
   }
 }
 
-/** @param isStrict the channel's edition refuses an outdated job with `debounce` too */
-function replacementOf(address: ChannelAddress, request: JobRequest, isStrict: boolean): Replacement | null {
+function replacementOf(address: ChannelAddress, request: JobRequest): Replacement | null {
   const { debounce = null, idempotencyKey, headerKey = null, isQueued = false, isReplay = false } = request;
   const given = idempotencyKey ?? headerKey;
   const isDebounced = replaceKeyOf(debounce) === null;
@@ -307,7 +295,6 @@ function replacementOf(address: ChannelAddress, request: JobRequest, isStrict: b
     isQueued,
     isReplay,
     isDebounced,
-    isStrict: isStrict || !isDebounced,
   };
 }
 

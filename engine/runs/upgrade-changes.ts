@@ -5,8 +5,8 @@
 import { withSortedKeys } from '../../definitions/data/formats/compile-schema.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
-import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { contractDocumentOf } from '../../definitions/package/contract-document.ts';
+import { termsOf } from '../store/tasks/stored-terms.ts';
 
 interface Standing {
   /** The model is null if its deployment is gone. */
@@ -27,7 +27,6 @@ const NAMES: Readonly<Record<string, string | null>> = {
   badResult: 'bad-result',
   onTerminal: 'on-terminal',
   isReplayForbidden: 'replay safety',
-  hasFreeProbes: 'attempts of probes',
   policyVersion: 'policy version',
   stickyMs: 'sticky',
   keyLimit: 'limits for each key',
@@ -44,6 +43,9 @@ const NAMES: Readonly<Record<string, string | null>> = {
   wasToldToStop: null,
   probe: null,
   terminalPartId: null,
+  // Release 0.8.0 stored these two, which hold for every task.
+  hasFreeProbes: null,
+  mayChain: null,
 };
 
 export function upgradeChanges(now: Standing, upgraded: Standing): readonly string[] {
@@ -59,7 +61,7 @@ function fieldsOf({ model, channel: name, policy }: Standing): Record<string, un
   const channel = model?.channels.get(name);
   const declared = model &&
     channel && { ...contractDocumentOf(model, channel), ...channel.task, service: serviceOf(channel) };
-  return { ...declared, ...policy, ...DEFAULT_TERMS, ...(policy as { contract?: object }).contract };
+  return { ...declared, ...policy, ...termsOf(policy) };
 }
 
 function comparableJson(value: unknown): string {

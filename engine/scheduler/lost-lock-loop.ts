@@ -1,5 +1,5 @@
 /**
- * Settles the expired locks of tasks that are under a contract, whether or not a worker is polling. `due-loop.ts` describes
+ * Settles the expired locks of tasks, whether or not a worker is polling. `due-loop.ts` describes
  * how replicas share the rows, sleep and recover.
  */
 import { lostLockReads } from '../store/tasks/lost-locks.ts';
@@ -21,7 +21,7 @@ const MAX_SLEEP_MS = 500;
 export function createLostLockLoop(options: LostLockLoopOptions): DueLoop<{ readonly id: string }> {
   const { database, settle, log } = options;
   const scans = new DueScans(lostLockReads, options.isClogged);
-  // While no task with a contract is locked, a pass only reads an empty index.
+  // While no task is locked, a pass only reads an empty index.
   let hasLocks = false;
   return new DueLoop<{ readonly id: string }>(
     {

@@ -96,6 +96,7 @@ import * as olderRemovals from './migrations/0093-older-removals.ts';
 import * as format9 from './migrations/0094-format-9.ts';
 import * as runnableFiles from './migrations/0095-runnable-files.ts';
 import * as unhashedKeys from './migrations/0096-unhashed-keys.ts';
+import * as taskLocks from './migrations/0097-task-locks.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -215,4 +216,5 @@ export const migrations: readonly Migration[] = [
   format9,
   runnableFiles,
   unhashedKeys,
+  taskLocks,
 ];

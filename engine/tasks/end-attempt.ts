@@ -1,6 +1,6 @@
 /**
- * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own. A task
- * without a contract has the default terms. See docs/internals.md.
+ * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own.
+ * See docs/internals.md.
  *
  * An attempt ends once, and a worker with a stale lock never gets a response that looks like success. Output is searched for
  * secrets before it is hashed, validated or given to the instance. The task's own row decides; its deployment only says what the
@@ -43,7 +43,7 @@ import {
   type RetryDefaults,
   ofUndoableCall,
 } from './next-attempt.ts';
-import { factsOf, keepsAttempt, repetitionOf, reportHash } from './receipts.ts';
+import { factsOf, repetitionOf, reportHash } from './receipts.ts';
 import {
   claimantOf,
   goneReason,
@@ -90,7 +90,7 @@ export interface AttemptEnd {
   readonly task: TaskRecord | undefined;
   /** This is the task's next state. With `done`, the outcome is delivered and the task removed. Null means it was already gone. */
   readonly next: TaskChange | 'done' | null;
-  /** This is null if the attempt gets no row of its own. */
+  /** This is null if no attempt has ended, as after an unlock or a repair. */
   readonly attempt: Attempt | null;
   readonly plan: CompletionPlan;
   /** The caller gets these facts in its response. */
@@ -150,15 +150,11 @@ export function endAttempt(known: KnownTask, given: TaskCall, rules: EndRules): 
     action.kind === 'exhaust'
   )
     return lockStatus === 'WITHDRAWN' ? refused(lockStatus) : repair(held, action);
-  if (action.kind === 'lockLost') {
-    const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
-    const isFree = task.terms?.lostLock !== 'spends';
-    return { ...end, facts: { hasContract: task.terms !== null, isFree, ...end.facts } };
-  }
+  if (action.kind === 'lockLost') return ended(held, afterLostLock(task, rules.retryDefaults), LOST);
   if (lockStatus !== 'HOLDS_LOCK') return refused(lockStatus);
   if (action.kind === 'unlocked') {
     // Only the holder of the token knows that the work has not begun.
-    const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
+    const isUnproven = task.terms.effect === 'once' && call.lockToken === null;
     if (isUnproven) return refused('TOKEN_UNLOCKS');
     return ended(held, afterUnlock(task, action, rules.retryDefaults), null);
   }
@@ -178,7 +174,7 @@ function endWithFailure(held: Case, failure: Failed): Decision {
   const { task, call, rules } = held;
   const change = afterFailure(task, failure, rules.retryDefaults);
   if (change instanceof EngineError) return { kind: 'refused', error: change };
-  const noted = keepsAttempt(task, call) ? reported('failed', failure, call.findSensitive) : null;
+  const noted = reported('failed', failure, call.findSensitive);
   if (failure.variables === undefined) return ended(held, change, noted);
   try {
     const variables = variablesOf(held, failure, failure.variables);
@@ -212,18 +208,16 @@ function isReport(action: Ending | Repair): action is Report {
 
 function endWithOutcome(held: Case, outcome: Outcome): Decision {
   const { task, call, rules } = held;
-  const isKept = keepsAttempt(task, call);
-  const rejection = isKept ? rejectionOf(rules.models.get(task.deploymentId), task.channel, outcome) : null;
+  const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, outcome);
   if (rejection !== null) {
     const { code, message } = rejection;
     return ended(held, terminal(task, code, message), { status: 'rejected', reasonCode: code });
   }
-  const plan = planOf(held, outcome, isKept);
-  if (!(plan instanceof EngineError))
-    return ended(held, 'done', isKept ? reported('completed', outcome) : null, plan);
+  const plan = planOf(held, outcome);
+  if (!(plan instanceof EngineError)) return ended(held, 'done', reported('completed', outcome), plan);
   const isInvalid = plan.code === 'SUTRA.INBOUND.VALIDATION_FAILED';
   const isBad = isInvalid || plan.code.split('.')[1] === 'CODEC';
-  if (!isBad || (task.terms?.badResult !== 'terminal' && call.isStrict !== true))
+  if (!isBad || (task.terms.badResult !== 'terminal' && call.isStrict !== true))
     return { kind: 'invalid', error: plan };
   // A decoder's message may quote the body.
   const change = afterBadResult(task, isInvalid ? plan.message : plan.code);
@@ -247,7 +241,7 @@ function repair(held: Case, action: Repair): Decision {
       return { kind: 'refused', error: taskRefusal('NOT_TERMINAL', task.id) };
     const error = replayRefusal(task) ?? versionRefusal(task, replay?.expectedChannel ?? task.channel);
     if (error !== null) return { kind: 'refused', error };
-    const isHeard = replay !== undefined || task.terms?.onTerminal === 'suspend';
+    const isHeard = replay !== undefined || task.terms.onTerminal === 'suspend';
     const plan = isHeard
       ? toCall(task, { kind: 'callResumed', key: task.idempotencyKey, channel: replay?.upgrade?.channel })
       : NO_TARGETS;
@@ -267,9 +261,7 @@ function repair(held: Case, action: Repair): Decision {
     };
   const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, action.outcome);
   const plan =
-    rejection === null
-      ? planOf(held, action.outcome, true)
-      : new EngineError(rejection.code, rejection.message);
+    rejection === null ? planOf(held, action.outcome) : new EngineError(rejection.code, rejection.message);
   return plan instanceof EngineError ? { kind: 'invalid', error: plan } : ended(held, 'done', null, plan);
 }
 
@@ -299,7 +291,7 @@ function lateReport(
   const [withdrawal, latest] = receipts;
   if (withdrawal?.status !== 'withdrawn' || latest?.generation === withdrawal.generation) return null;
   const { taskId: id, lockOwner, tokenHash: lockTokenHash, tenant, module } = withdrawal;
-  if (call.lockToken === null || !(withdrawal.hasContract || call.isStrict === true)) return null;
+  if (call.lockToken === null) return null;
   if (lockOwner !== call.workerId || !isSameHash(sha256(call.lockToken), lockTokenHash)) return null;
   if (tenant === null || module === null) return null;
   const rejection = rejectionOf(models.get(withdrawal.deploymentId ?? ''), withdrawal.channel, report);
@@ -332,15 +324,11 @@ function rejectionOf(
   return model === undefined || output === null ? null : REJECTIONS[findSecret(model, channel, output)];
 }
 
-/** Plans where the outcome goes, or returns its refusal. @param isKept a failed instance keeps the outcome until its repair */
-function planOf(
-  { task, call, rules }: Case,
-  outcome: Outcome,
-  isKept: boolean,
-): CompletionPlan | EngineError {
+/** Plans where the outcome goes, or returns its refusal. A failed instance keeps the outcome until its repair. */
+function planOf({ task, call, rules }: Case, outcome: Outcome): CompletionPlan | EngineError {
   try {
     const plan = rules.planCompletion(task, outcome, rules.nowMs, call.findSensitive);
-    return isKept && task.expectsAnswer ? { ...plan, targets: plan.targets.map(keptIfFailed) } : plan;
+    return task.expectsAnswer ? { ...plan, targets: plan.targets.map(keptIfFailed) } : plan;
   } catch (error) {
     if (error instanceof EngineError) return error;
     throw error;
@@ -381,10 +369,7 @@ function ended(
     next === 'done'
       ? null
       : { error: next.message && (next.shownMessage ?? next.message), retries: next.retries };
-  const attempt =
-    noted === null || !keepsAttempt(task, call)
-      ? null
-      : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
+  const attempt = noted === null ? null : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
   const facts = { taskId, channel, instanceId, deploymentId, lockedAt, ...(attempt && factsOf(attempt)) };
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
   const standing = {
@@ -393,7 +378,7 @@ function ended(
     delayMs: next.delayMs ?? 0,
     ...(next.excess && { excess: next.excess }),
   };
-  const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
+  const suspends = next.incidentCode !== null && !next.isCaught && task.terms.onTerminal === 'suspend';
   const stimulus = plan.targets[0]?.stimulus;
   const variables = stimulus?.kind === 'setCallVariables' ? stimulus.variables : undefined;
   const finalPlan = suspends

@@ -7,7 +7,6 @@ import { markToldToStop } from '../store/instances/interrupted-calls.ts';
 import type { TaskClaimant } from '../store/tasks/lock.ts';
 import { findReceipts, type FoundReceipt } from '../store/tasks/receipts.ts';
 import { readTasks, type TaskRecord } from '../store/tasks/settle.ts';
-import { keepsAttempt } from './receipts.ts';
 import {
   claimantOf,
   goneReason,
@@ -50,7 +49,7 @@ export async function withReceipts<TaskRequest extends { readonly taskId: string
 
 /** Tells whether a call may repeat an earlier report. A call with the token of the current lock cannot. */
 export function mayRepeat(task: TaskRecord, call: TaskCall): boolean {
-  if (call.workerId === '' || !keepsAttempt(task, call)) return false;
+  if (call.workerId === '') return false;
   return call.lockToken === null || judgeLock({ task, receipts: NONE }, claimantOf(call)) !== 'HOLDS_LOCK';
 }
 

@@ -9,7 +9,6 @@ import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
-import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { DOUBTS, type Doubt, type Failed, type TaskCall, type Unlocked } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
@@ -20,8 +19,8 @@ export interface RetryDefaults {
   readonly retryTimeoutMs: number;
   readonly maxRetryTimeoutMs: number;
   readonly enforcesCeilings: boolean;
-  /** A task turns terminal when this many locks in a row have expired. Null means no limit. */
-  readonly maxAttempts: number | null;
+  /** A task turns terminal when this many locks in a row have expired without using an attempt. */
+  readonly maxAttempts: number;
   /** Returns a number from 0 to 1 for the jitter. */
   readonly random: () => number;
 }
@@ -53,7 +52,7 @@ export function afterFailure(
   failure: Failed,
   defaults: RetryDefaults,
 ): TaskChange | EngineError {
-  const { effect, backoff } = task.terms ?? DEFAULT_TERMS;
+  const { effect, backoff } = task.terms;
   const { message, details, retries, retryTimeoutMs, retryAfterMs } = failure;
   if (effect === 'once' && (failure.outcome ?? 'unknown') === 'unknown')
     return terminal(task, OUTCOME_UNKNOWN, message, details);
@@ -107,7 +106,7 @@ function underCeiling(
 
 /** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */
 export function afterBadResult(task: TaskRecord, why: string): TaskChange {
-  const code = task.terms?.effect === 'once' ? OUTCOME_UNKNOWN : TERMINAL;
+  const code = task.terms.effect === 'once' ? OUTCOME_UNKNOWN : TERMINAL;
   return terminal(task, code, `its result was refused: ${why}`);
 }
 
@@ -139,7 +138,7 @@ function withoutBrokenTransfers({ policy }: TaskRecord): Pick<TaskChange, 'marks
 export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskChange {
   const lost = withoutOutcome(task, defaults, 'its lock ran out without an outcome');
   if (!lost.isFailure && isTransferSuspect(task)) return afterBrokenTransfer(lost, defaults);
-  const timeoutMs = task.terms?.timeoutMs ?? null;
+  const { timeoutMs } = task.terms;
   if (timeoutMs === null || task.endsAtTimeout !== true) return lost;
   const message = `the attempt reached its timeout of ${formatDuration(timeoutMs)} without an outcome`;
   // A flow that catches the failure may compare its message.
@@ -148,19 +147,24 @@ export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskCh
 }
 
 function withoutOutcome(task: TaskRecord, defaults: RetryDefaults, message: string): TaskChange {
-  const { effect, lostLock } = task.terms ?? DEFAULT_TERMS;
+  const { effect, lostLock } = task.terms;
   const lostLocks = task.lostLocks + 1;
   if (effect === 'once')
     return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
   const probed = asFreeProbe({ ...reopened(task), message }, defaults);
   if (probed !== null) return { ...probed, lostLocks: task.lostLocks };
-  if (lostLocks >= (defaults.maxAttempts ?? Infinity))
-    return terminal(task, TERMINAL, `its lock ran out ${lostLocks} times in a row without an outcome`);
-  // Without a contract, the last error stays the one that a worker reported.
-  if (lostLock === 'free')
-    return { ...reopened(task), lostLocks, delayMs: 0, message: task.terms && message };
-  const spent = spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message);
-  return { ...underCeiling(spent, defaults), lostLocks };
+  if (lostLock === 'spends') {
+    const spent = spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message);
+    return { ...underCeiling(spent, defaults), lostLocks };
+  }
+  if (lostLocks < lostLockLimit(task, defaults)) return { ...reopened(task), lostLocks, delayMs: 0, message };
+  const cause = `its lock ran out ${lostLocks} times in a row without an outcome, so it may crash or hang its workers (sutra.external-task.max-attempts)`;
+  return terminal(task, TERMINAL, cause);
+}
+
+/** A `retry` that allows more attempts than the operator's limit allows as many free lost locks. */
+function lostLockLimit({ terms, retries }: TaskRecord, { maxAttempts }: RetryDefaults): number {
+  return terms.backoff === null ? maxAttempts : Math.max(maxAttempts, retries);
 }
 
 /** The task of an undoable call remembers an attempt that may have had its effect, and ends if the call was interrupted. */
@@ -188,7 +192,7 @@ function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['
   if (action.kind === 'unlocked' && action.isTransferBroken === true) return false;
   // A worker that shuts down also unlocks work that it has begun. Only `effect: once` forbids that.
   if (action.kind === 'unlocked')
-    return action.isUnstarted !== true && (action.delayMs ?? null) === null && task.terms?.effect !== 'once';
+    return action.isUnstarted !== true && (action.delayMs ?? null) === null && task.terms.effect !== 'once';
   return action.kind === 'lockLost' || action.kind === 'completed';
 }
 
@@ -246,7 +250,7 @@ function spend(
 }
 
 function delayOf({ terms, failures, policy }: TaskRecord, defaults: RetryDefaults): number {
-  const backoff = terms?.backoff ?? null;
+  const { backoff } = terms;
   if (backoff !== null) return backoffMs(backoff, failures + 1, defaults.random());
   return policy.retryTimeoutMs ?? defaults.retryTimeoutMs;
 }

@@ -7,19 +7,9 @@
 import { sha256 } from '../../base/sha256.ts';
 import type { Report, TaskCall, TaskFacts, TaskReceipt } from '../ports/task-completion.ts';
 import type { Attempt, FoundReceipt } from '../store/tasks/receipts.ts';
-import type { TaskRecord } from '../store/tasks/settle.ts';
 import type { TurnAnswer } from '../turns/turn.ts';
 import { boundedText, MAX_DETAILS_LENGTH } from './failure-text.ts';
 import { isSameHash, type KnownTask } from './refusals.ts';
-
-/** Whether the attempt gets a row of its own, and its worker a receipt. */
-export function keepsAttempt({ terms }: TaskRecord, { action, completionId, isStrict }: TaskCall): boolean {
-  if (terms !== null || isStrict === true) return true;
-  return (
-    action.kind === 'failed' &&
-    (completionId ?? action.code ?? action.outcome ?? action.retryAfterMs) !== null
-  );
-}
 
 /** Builds the facts and the receipt that a worker gets for its attempt. */
 export function factsOf(attempt: Attempt | FoundReceipt): TaskFacts {
@@ -64,12 +54,12 @@ export function repetitionOf(
 
 /** Finds the worker's earlier report of this attempt by its token, or else by its completion id, or else takes the last one. */
 function earlierReport(
-  { task, receipts }: KnownTask,
+  { receipts }: KnownTask,
   call: TaskCall,
   report: Report,
   holdsLock: boolean,
 ): FoundReceipt | undefined {
-  if (receipts.length === 0 || (task !== undefined && !keepsAttempt(task, call))) return undefined;
+  if (receipts.length === 0) return undefined;
   const { workerId, lockToken, completionId } = call;
   const isFailure = report.kind === 'failed';
   const own = receipts.filter(
@@ -77,7 +67,7 @@ function earlierReport(
   );
   const attempts = own.filter(({ of }) => of === 'attempt');
   const last = own.find(({ of }) => of === 'task');
-  // An attempt without a row of its own left only the task's receipt, which has no token.
+  // A completion from before release 0.9.0 may have left only the task's receipt, which has no token.
   const plain = last?.generation === attempts[0]?.generation ? undefined : last;
   if (lockToken !== null) {
     const attempt = attempts.find(({ tokenHash }) => isSameHash(sha256(lockToken), tokenHash));

@@ -49,7 +49,7 @@ export function judgeLock(
 
 function judgeOwner(task: TaskRecord, { workerId, tokenHash }: TaskClaimant): LockStatus {
   if (task.lockOwner !== workerId) return 'LOCK_HELD';
-  if (tokenHash === null) return (task.terms?.effect ?? null) === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
+  if (tokenHash === null) return task.terms.effect === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
   return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
 }
 
@@ -197,7 +197,7 @@ export function replayRefusal({
   terms,
 }: Pick<TaskRecord, 'id' | 'state' | 'terms'>): EngineError | null {
   if (state !== 'failed') return taskRefusal(state === 'blocked' ? 'BLOCKED' : 'NOT_TERMINAL', id);
-  return terms?.isReplayForbidden === true ? taskRefusal('REPLAY_FORBIDDEN', id) : null;
+  return terms.isReplayForbidden === true ? taskRefusal('REPLAY_FORBIDDEN', id) : null;
 }
 
 export function isSameHash(left: Uint8Array, right: Uint8Array | null): boolean {

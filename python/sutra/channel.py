@@ -42,7 +42,7 @@ def call_handler(channel: Channel, task: Task, context: Context) -> object:
             task = replace(task, body=channel.schema(task.body))
         except Exception as error:
             message = f"the body does not fit the handler's schema {_describe_mismatch(error)}"
-            raise NonRetryableError(message, details="", outcome="not_started" if task.effect else None) from None
+            raise NonRetryableError(message, details="", outcome="not_started") from None
     return channel.handler(task, context)
 
 

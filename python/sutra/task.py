@@ -34,8 +34,8 @@ class Task:
     created_at: str
     deadline: str | None
     attempt_deadline: str | None
-    effect: Literal["unknown", "idempotent", "once"] | None
-    """The effect is None if the task has no contract."""
+    effect: Literal["unknown", "idempotent", "once"]
+    """With "once", the engine does not repeat an attempt whose outcome is unknown."""
     undoable: bool = False
     """Compensation can undo this call, so the engine takes its outcome even after it has asked the handler to stop."""
 
@@ -62,7 +62,7 @@ def read_task(wire: Mapping[str, Any]) -> Task:
         created_at=wire["createdAt"],
         deadline=wire.get("deadline"),
         attempt_deadline=wire.get("attemptDeadline"),
-        effect=wire.get("effect"),
+        effect=wire.get("effect", "unknown"),
         undoable=wire.get("undoable", False),
     )
 

@@ -64,7 +64,7 @@ export class TaskOrder {
 
 /** Any process gets stuck if a task runs out of attempts, so that would be no finding. */
 function spendsLastAttempt({ retries, terms }: LockedTask, { ending }: Choice): boolean {
-  return retries <= 1 && (ending === 'f' || ending === 'u' || (terms !== null && terms.lostLock !== 'free'));
+  return retries <= 1 && (ending === 'f' || ending === 'u' || terms.lostLock !== 'free');
 }
 
 function failBeforeWork(): never {

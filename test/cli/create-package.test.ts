@@ -81,7 +81,7 @@ describe('a package that is created', () => {
         });
         const { model } = compilePackage(await readPackageFolder(folder));
         for (const name of ['checks', 'ship'])
-          assert.equal(contractTermsOf(model, model.channels.get(name)).lostLock, 'spends');
+          assert.equal(contractTermsOf(model.channels.get(name)).lostLock, 'spends');
       });
 
       it('has nothing of the template left in it', async () => {

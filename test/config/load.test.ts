@@ -69,7 +69,7 @@ describe('settings from their sources', () => {
       externalTask: {
         defaultLockDurationMs: 30_000,
         enforcesCeilings: false,
-        maxAttempts: null,
+        maxAttempts: 20,
         maxLockDurationMs: 3_600_000,
         maxAsyncResponseTimeoutMs: 30_000,
         maxTasks: 100,

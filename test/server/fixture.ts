@@ -29,7 +29,7 @@ export const testSettings = settingsWith({
   deployments: { dir: null, pollIntervalMs: 2_000 },
   externalTask: {
     defaultLockDurationMs: 30_000,
-    maxAttempts: null,
+    maxAttempts: 20,
     maxLockDurationMs: 3_600_000,
     maxAsyncResponseTimeoutMs: 30_000,
     maxTasks: 100,

@@ -13,7 +13,7 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
   const retryDefaults = {
     retryTimeoutMs: 10_000,
     maxRetryTimeoutMs: Infinity,
-    maxAttempts: null,
+    maxAttempts: 20,
     random: Math.random,
   };
   return new TaskCalls({
@@ -32,9 +32,6 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
     changed: () => {},
   });
 }
-
-/** For a dispatcher without its transport. */
-export const settlingLostLocks = (database) => (taskIds) => taskCalls(database).settleLostLocks(taskIds);
 
 export function failureCall(taskId, { workerId = 'w', ...changes } = {}) {
   const unsaid = {

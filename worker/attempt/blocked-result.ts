@@ -10,7 +10,7 @@ const PATIENCE_MS = 20_000;
 const PROBE_INTERVAL_MS = 2_000;
 
 /** The try has got no answer from the engine, and nobody has asked the worker to wait or to sign in. */
-export function isLostOnTheWay(reply: Reply): boolean {
+function isLostOnTheWay(reply: Reply): boolean {
   if (reply.kind !== 'unanswered' || reply.status === 401 || reply.status === 429) return false;
   return reply.code === undefined || reply.status === 408;
 }

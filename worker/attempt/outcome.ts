@@ -69,9 +69,9 @@ function completionIdOf({ id, attempts }: Task): string {
   return `${id}-${attempts}`;
 }
 
-/** A failure with an id gets a receipt, which costs the engine a turn. So only tasks with a contract send the id. */
+/** The engine recognises a repeated failure by this id. */
 export function failureId(task: Task): Readonly<Record<string, unknown>> {
-  return task.effect === undefined ? {} : { completionId: completionIdOf(task) };
+  return { completionId: completionIdOf(task) };
 }
 
 function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
@@ -191,11 +191,11 @@ function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOption
 }
 
 /** @throws NonRetryableError which names the places that are wrong, and none of the values. */
-async function validated({ body, effect }: Task, schema: StandardSchemaV1): Promise<unknown> {
+async function validated({ body }: Task, schema: StandardSchemaV1): Promise<unknown> {
   const result = await schema['~standard'].validate(body);
   if (result.issues === undefined) return result.value;
   throw new NonRetryableError(`the body does not fit the handler's schema at ${pathsOf(result.issues)}`, {
     details: '',
-    ...(effect === undefined ? {} : { outcome: 'not_started' }),
+    outcome: 'not_started',
   });
 }

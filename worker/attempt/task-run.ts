@@ -7,8 +7,8 @@
  * - Nothing is reported under a lock that the engine has ended. If only the worker's clock has ended it, the report is sent once,
  *   and the engine refuses it if it is late. The result of a withdrawn task is reported too, so that the
  *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
- * - A report is repeated, byte for byte, until it is answered or the lock has ended. The lock is kept while a result travels.
- *   For a task with a contract, where losing it may cost an incident, it is also kept for a failure, and while the engine is busy.
+ * - A report is repeated, byte for byte, until it is answered or the lock has ended. The lock is kept meanwhile, because
+ *   losing it may cost an incident.
  * - If the engine has an outage grace, only the engine knows when a lock ends. A report is then repeated beyond the lock's end by
  *   the worker's clock, for a limited time. The worker may also be cut off alone, so a handler that can see an abort is still
  *   aborted at that end. Any other cannot be stopped, and its lock is kept until it looks.
@@ -43,7 +43,7 @@ import type { Running } from '../slots.ts';
 import { Stopper, type StopSignal } from '../stop-signal.ts';
 import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts';
 import { dateOf, monotonicNow, startTimer } from '../timing.ts';
-import { BlockedResult, isLostOnTheWay } from './blocked-result.ts';
+import { BlockedResult } from './blocked-result.ts';
 import { withLiveMembers, type LiveSource } from './live-members.ts';
 import { graceIntervalMs, LockKeeper } from './lock-keeper.ts';
 import {
@@ -82,7 +82,7 @@ export interface TaskRunOptions extends OutcomeOptions {
 const MAX_REPORTING_MS = 15 * 60_000;
 /** Published values hold up the report, so a call with them is repeated for only this long. The time is a guess. */
 const MAX_PUBLISHING_MS = 60_000;
-/** A task with a contract waits these times after refusals for lack of capacity. The last one repeats. */
+/** A call waits these times after refusals for lack of capacity. The last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
 
 const RESULT_AFTER_LOSS =
@@ -121,10 +121,7 @@ export class TaskRun implements Running {
       callTimeoutMs,
       backoff,
       extend: (fields, bounds) => this.#extend(fields, bounds),
-      onLost: (loss) => {
-        // The result itself may be what has ended the lock.
-        if (!this.#isReporting || this.task.effect !== undefined) this.abort(loss);
-      },
+      onLost: (loss) => this.abort(loss),
       log: (line) => log(`task ${this.task.id}: ${line}`),
     });
   }
@@ -260,10 +257,8 @@ export class TaskRun implements Running {
       const judged = stopSeen ? afterSeenInterruption(this.task, report, this.#options.log) : report;
       await this.#report(afterInterruption(judged, loss.reason), true);
     } else if (loss !== null && loss.code !== null) {
-      const isWorthTelling =
-        loss.reason instanceof WithdrawnError &&
-        (this.task.effect !== undefined || loss.reason.why === 'cancelled');
-      if (isWorthTelling && report.call !== 'failure') await this.#report(report, true);
+      if (loss.reason instanceof WithdrawnError && report.call !== 'failure')
+        await this.#report(report, true);
       else this.#end({ kind: 'lost', ...loss });
     } else if (loss !== null && report.call === 'failure') {
       // The handler has stopped because it was told to, which is no failure of the work.
@@ -279,7 +274,6 @@ export class TaskRun implements Running {
   /** Unlocks the task with a delay. If the engine refuses that, the failure is reported instead. */
   async #retryLater(report: Extract<Report, { call: 'failure' }>, delay: string): Promise<void> {
     this.#isReporting = true;
-    if (this.task.effect === undefined) this.#keeper.stop();
     const { reply, mayHaveBeenTaken } = await this.#repeat('unlock', { delay }, true, this.#reporting);
     if (reply.kind === 'taken' || mayHaveBeenTaken) {
       const known = { status: 'PENDING', retries: this.task.retries } as const;
@@ -336,7 +330,6 @@ export class TaskRun implements Running {
   async #report(report: Report, hasLock: boolean): Promise<void> {
     const { call, fields } = report;
     this.#isReporting = true;
-    if (this.task.effect === undefined && call === 'failure') this.#keeper.stop();
     const answered = await this.#repeat(call, fields, hasLock, this.#reporting);
     const { reply } = answered;
     if (this.#hasEnded) return;
@@ -360,10 +353,7 @@ export class TaskRun implements Running {
     const reason = lossOf(reply);
     if (isUnknownToEngine(reply)) this.#endUnreported(call, reply);
     else if (reason === null) await this.#reportRefusal(report, reply, hasLock);
-    else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
-      // The engine cannot recognise a failure without an id. If it took the first try, that is what ended the lock.
-      this.#end({ kind: 'failed', error: report.error, ...UNKNOWN_STANDING });
-    } else this.#end({ kind: 'lost', reason, code: reply.code });
+    else this.#end({ kind: 'lost', reason, code: reply.code });
   }
 
   /** The engine has refused a report while the lock still holds. The worker reports a failure instead, or amends the refused one. */
@@ -398,11 +388,9 @@ export class TaskRun implements Running {
   ): Promise<RepeatedReply> {
     const { callTimeoutMs, callStallMs: stallMs, backoff, deadlineAt } = this.#options;
     const make = this.#call(call, fields);
-    const isKept = this.task.effect !== undefined;
     const wantedUntil = this.task.undoable === true ? null : deadlineAt;
     const latest = Math.min(monotonicNow() + MAX_REPORTING_MS, wantedUntil ?? Infinity);
-    const lockEnd = (): number =>
-      hasLock ? Math.min(this.#keeper.expiresAt, isKept ? latest : Infinity) : 0;
+    const lockEnd = (): number => (hasLock ? Math.min(this.#keeper.expiresAt, latest) : 0);
     const graceMs = this.#isReporting ? this.#options.outageGraceMs : null;
     const maxWaitMs = graceMs ? graceIntervalMs(graceMs) : Infinity;
     return repeatCall({
@@ -419,12 +407,7 @@ export class TaskRun implements Running {
 
   #watchResult(): (reply: Reply) => Promise<boolean> {
     const result = new BlockedResult(() => this.#keeper.probe());
-    const keptUntil = monotonicNow() + MAX_REPORTING_MS;
-    return (reply) => {
-      const isTravelling = isLostOnTheWay(reply) && monotonicNow() < keptUntil;
-      if (this.task.effect === undefined && !isTravelling) this.#keeper.stop();
-      return result.isBlocked(reply);
-    };
+    return (reply) => result.isBlocked(reply);
   }
 
   #call(call: TaskCall['call'], fields: TaskCall['fields']): (bounds: CallBounds) => Promise<Reply> {
@@ -432,7 +415,6 @@ export class TaskRun implements Running {
     const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
     return async (bounds) => {
       const reply = await make(bounds);
-      if (this.task.effect === undefined) return reply;
       const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
       const count = this.#capacityRefusals[call] ?? 0;
       this.#capacityRefusals[call] = isAtCapacity ? count + 1 : 0;

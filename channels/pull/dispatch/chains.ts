@@ -2,7 +2,7 @@
  * Lets the slot that a completion frees take the next task of the same instance, although older tasks wait. A standing fetch
  * keeps that slot back while the completion commits, and the commit's hand-off fills it. That saves the task's claim.
  *
- * C1 Only a task with the term `mayChain` keeps its slot, and only such a task takes a kept slot.
+ * C1 Only the task of an instance keeps its slot or takes a kept one. A job does neither.
  * C2 An instance has at most one kept slot on a replica, which takes one task.
  * C3 At most `MAX_CHAIN_LENGTH` tasks follow one that was handed out in its turn. So no waiting task starves.
  * C4 A chain passes only tasks of its own deployment that are not more urgent, and have neither a gate nor a fairness key.
@@ -61,7 +61,7 @@ export type Followers = ReadonlyMap<OutgoingRow, KeptSlot>;
 /** Returns null if no task may follow this one. */
 export function chainLinkOf(task: LockedTask): ChainLink | null {
   const { terms, chainLength, instanceId } = task;
-  if (terms?.mayChain !== true || chainLength >= MAX_CHAIN_LENGTH || hasWaitedLong(task)) return null;
+  if (terms.isStep === true || chainLength >= MAX_CHAIN_LENGTH || hasWaitedLong(task)) return null;
   return { instanceId, processKey: `${task.deploymentId} ${task.processId}`, chainLength };
 }
 
@@ -127,7 +127,7 @@ export class Chains {
       const slot = this.#kept.get(row.instanceId);
       // The instance has a next task, so a slot that comes too late is no reason to stop keeping slots.
       if (slot?.state === 'promised') this.#misses.delete(slot.link.processKey);
-      if (slot?.state !== 'kept' || !mayChain(row)) continue;
+      if (slot?.state !== 'kept') continue;
       if (!slot.keeper.channels.includes(row.channel) || !mayHandOff(row)) continue;
       const followers = matched.get(slot.keeper) ?? new Map<OutgoingRow, KeptSlot>();
       const [first = row] = followers.keys();
@@ -137,8 +137,4 @@ export class Chains {
     }
     return matched;
   }
-}
-
-function mayChain({ policy }: Pick<LockedTask, 'policy'>): boolean {
-  return policy.contract?.mayChain === true;
 }

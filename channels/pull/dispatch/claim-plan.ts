@@ -15,6 +15,7 @@ import type {
   QueueLimit,
 } from '../../../engine/store/tasks/fetch.ts';
 import type { TaskRecord } from '../../../engine/store/tasks/settle.ts';
+import { termsOf } from '../../../engine/store/tasks/stored-terms.ts';
 import type { TermsByChannel } from './channel-terms.ts';
 import type { LiveQueues } from './live-queues.ts';
 import type { Queue } from './queue.ts';
@@ -33,7 +34,6 @@ const TOKEN_BYTES = 32;
 
 /** A task on its way to its worker. */
 export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
-  /** The terms of the task's contract, or null if its channel has none. */
   readonly terms: TaskRecord['terms'];
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;
@@ -79,7 +79,7 @@ export function lockedTask(
     lockMs: lock.lockMs,
     createdAt: lock.createdAt,
     deadline: lock.deadline,
-    terms: row.policy.contract ?? null,
+    terms: termsOf(row.policy),
     policy: row.policy,
     lostLocks: lock.lostLocks,
     lockToken: token,
@@ -96,7 +96,7 @@ export function lockedAtMsOf({ lockExpiresAt, lockMs }: LockedTask): number {
 /** Returns the time at which the attempt ends even if its lock is extended, or null if there is no such limit. */
 export function attemptDeadlineOf(task: LockedTask): Date | null {
   const { terms, deadline } = task;
-  const timeoutMs = terms?.timeoutMs ?? null;
+  const { timeoutMs } = terms;
   if (timeoutMs === null) return deadline;
   const timesOutAtMs = lockedAtMsOf(task) + timeoutMs;
   return new Date(Math.min(timesOutAtMs, deadline?.getTime() ?? Infinity));

@@ -1,9 +1,7 @@
 /**
  * Runs the claim for a batch of fetches. That is one statement, plus a few more if other replicas or turns have locked
- * the rows that it picked, or their locks have expired. The next round skips or has settled those rows, so every round
- * makes progress.
+ * the rows that it picked. The next round skips those rows, so every round makes progress.
  */
-import { errorLabel, refusalKind } from '../../../engine/scheduler/refusal.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { MAX_FAIR_TASKS } from '../../../engine/store/tasks/fair-claim.ts';
 import type { QueueLimit } from '../../../engine/store/tasks/fetch.ts';
@@ -33,8 +31,6 @@ export interface ClaimOptions {
   /** Each round updates this cache before it answers any fetch, because that worker may fetch again at once. */
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
-  /** Ends the attempts of tasks whose locks have expired. The result is `busy` if another transaction has locked the row. */
-  readonly settleLostLocks: (taskIds: readonly string[]) => Promise<string>[];
   readonly maxBodyBytes: number;
 }
 
@@ -81,10 +77,6 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     const { plan, result } = passed.claim;
     meter.add('sutra_fetch_claims_total', 1);
     isContended = result.contendedIds.length > 0;
-    if (result.expiredIds.length > 0) {
-      exceptIds.push(...(await settleExpired(result.expiredIds, options)));
-      continue;
-    }
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
     for (const { queue } of plan.request.pairs) {
       if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, queriedAt);
@@ -112,25 +104,6 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     exceptIds.push(...result.contendedIds);
   }
   return { stopped, taskCount, leftover, isContended, firstExpiryMs };
-}
-
-/**
- * Returns the tasks whose attempts could not be ended, which a later claim finds again. One task's failure does not fail the
- * fetch, so it is logged here. An outage needs no line, because the next round reports it.
- */
-async function settleExpired(
-  ids: readonly string[],
-  { settleLostLocks, log }: ClaimOptions,
-): Promise<string[]> {
-  const results = await Promise.allSettled(settleLostLocks(ids));
-  return ids.filter((taskId, index) => {
-    const result = results[index];
-    if (result?.status !== 'rejected') return result?.value === 'busy';
-    const kind = refusalKind(result.reason);
-    if (kind !== 'outage' && kind !== 'pressed')
-      log.error('lost-lock.settle-failed', { taskId, cause: errorLabel(result.reason) });
-    return true;
-  });
 }
 
 /** @param notEmpty is null if the cache of empty queues must not be used */

@@ -57,7 +57,6 @@ import { FIRST_POLL_DELAY_MS, WakeUps } from './wake-ups.ts';
 export interface TaskDispatcherOptions {
   readonly database: Database;
   readonly defaultLockDurationMs: number;
-  readonly settleLostLocks: ClaimOptions['settleLostLocks'];
   readonly replicaId: string;
   readonly gates?: readonly Gate[];
   /** The list of the services that have a gate. Without it, the dispatcher assumes that its gates are up to date. */

@@ -35,7 +35,7 @@ function noteProbe(
   state: GateState,
   task: FetchedTask | undefined,
 ): Promise<void> | null {
-  if (task?.policy.contract?.hasFreeProbes !== true) return null;
+  if (task === undefined) return null;
   const probe = probeOf(state, task.generation, task.policy.probe);
   return probe && markTaskProbe(transaction, task.id, probe);
 }

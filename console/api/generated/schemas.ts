@@ -1189,7 +1189,7 @@ export type Task = {
   priority: number;
   deadline: string | null;
   state: "open" | "failed" | "blocked";
-  contract?: {
+  contract: {
     effect: "unknown" | "idempotent" | "once";
     timeout: string | null;
     lostLock: "free" | "spends";

@@ -7,14 +7,7 @@ import type { TaskPolicy } from '../../model/package-model.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../model/release-digest.ts';
 import { completed, MAX_ATTEMPTS } from '../../model/retry.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE, type KeyLimit } from '../../model/service-policy.ts';
-import {
-  DEFAULT_TERMS,
-  editionTermsOf,
-  JOB_DEFAULTS,
-  probeTermsOf,
-  TASK_EFFECTS,
-  type TaskContract,
-} from '../../model/task-contract.ts';
+import { DEFAULT_TERMS, JOB_DEFAULTS, TASK_EFFECTS, type TaskContract } from '../../model/task-contract.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
 import { channelNameProblem } from '../bpmn/q-values.ts';
 import { filledForm, fillForm, optional, withoutNulls, type Filled } from '../yaml/forms.ts';
@@ -103,7 +96,7 @@ const slots = checked(
 const lockDuration = duration({ ceiling: 'maxLockDurationMs' });
 const retryTimeout = duration({ mayBeZero: true, ceiling: 'maxRetryTimeoutMs' });
 
-/** Any of these keys makes the channel a contract. */
+/** These keys change the default contract of a channel. */
 const contractFields = {
   retry: optional(retry, 'The attempts, and the delays between them.'),
   timeout: optional(duration(), 'The longest that one attempt may take.'),
@@ -111,7 +104,7 @@ const contractFields = {
   input: optional(inputSchema, "The schema of the task's body, as `urn:<folder under schemas/>`."),
   'lost-lock': optional(
     choice(['free', 'spends']),
-    'With `spends`, an expired lock uses an attempt. Default: `spends` for jobs, and from edition 6 on for all tasks.',
+    'With `spends`, an expired lock uses an attempt. Default: `free` for calls and sends, `spends` for jobs.',
   ),
   'bad-result': optional(
     choice(['refuse', 'terminal']),
@@ -218,17 +211,15 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
     contradict('retries', 'and max-attempts of backoff both set the attempts');
   const attempts = entry.has('retries') || entry.has('retry') ? 0 : (values.backoff?.maxAttempts ?? 0);
   checkAttempts(entry.get('backoff'), attempts, `backoff of task has ${attempts} attempts`, context);
-  const { lostLock } = (isOnce ? undefined : editionTermsOf({})) ?? DEFAULT_TERMS;
   return {
     terms: {
       effect: values.effect,
       timeoutMs: values.timeout,
-      lostLock: values['lost-lock'] ?? lostLock,
+      lostLock: values['lost-lock'] ?? DEFAULT_TERMS.lostLock,
       badResult: values['bad-result'] ?? DEFAULT_TERMS.badResult,
       onTerminal: values['on-terminal'] ?? DEFAULT_TERMS.onTerminal,
       backoff: values.retry === null ? values.backoff : completed(values.retry),
       ...(values.replay === 'forbidden' && { isReplayForbidden: true as const }),
-      ...probeTermsOf({}),
     },
     jobDefaults: {
       ...(entry.has('lost-lock') || isOnce ? {} : { lostLock: JOB_DEFAULTS.lostLock }),

@@ -5,7 +5,7 @@ import { pull } from '../../../definitions/notations/channels/transports.ts';
 import {
   contractDifferences,
   contractDocumentOf,
-  contractTermsOf,
+  hasContract,
 } from '../../../definitions/package/contract-document.ts';
 import { MigrationReasons } from '../../core/migration/reasons.ts';
 import type { CoreCode } from '../../core/state/codes.ts';
@@ -117,7 +117,7 @@ function contractChange(
   const bare = declared && { ...declared, task: null, schemaName: null };
   const [old, other] = [before ?? bare, after ?? bare];
   if (from === undefined || to === undefined || old === undefined || other === undefined) return null;
-  if ((contractTermsOf(from, old) ?? contractTermsOf(to, other)) === undefined) return null;
+  if (!hasContract(old)) return null;
   const changed = contractDifferences(contractDocumentOf(from, old), contractDocumentOf(to, other));
   return changed.length === 0 ? null : changed.join(' and ');
 }

@@ -12,6 +12,7 @@
 import { outcomeOf, type HandedTask } from '../../ports/task-completion.ts';
 import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
 import type { StoredPolicy, TaskRecord } from '../../store/tasks/settle.ts';
+import { termsOf } from '../../store/tasks/stored-terms.ts';
 import type { Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';
 import { needsBody } from './task-settlements.ts';
@@ -98,11 +99,8 @@ export class RowCache {
     return this.#tasks.get(taskId)?.policy.hasSecrets === true;
   }
 
-  /** The caller's write must confirm the remembered row itself (`store/tasks/end-attempts.ts`). */
-  takeTask(taskId: string): TaskRecord | undefined {
-    const task = this.#tasks.get(taskId);
+  forgetTask(taskId: string): void {
     this.#tasks.delete(taskId);
-    return task;
   }
 
   /** Returns the cached rows for each settlement of the batch, or null if the batch must read them. */
@@ -125,7 +123,7 @@ export class RowCache {
     // A later attempt must be read, because the history records its last error and its fetch does not know that.
     if (task.generation > 1 || nowMs >= task.untilMs) return null;
     if (outcomeOf(settles) !== settles.action || settles.isStrict === true) return null;
-    if (task.terms?.isStep === true) return { task, instance: null };
+    if (task.terms.isStep === true) return { task, instance: null };
     const instance = this.#instances.get(task.instanceId);
     const isAwaited = instance?.callKeys.includes(task.idempotencyKey) === true;
     return isAwaited && !needsBody(settles) ? { task, instance } : null;
@@ -157,7 +155,7 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     lockTokenHash: task.tokenHash,
     isLockCurrent: true,
     state: 'open',
-    terms: policy.contract ?? null,
+    terms: termsOf(policy),
     policy,
     retries: task.retries,
     // Only a backoff and a lost lock depend on `failures` and `lostLocks`.

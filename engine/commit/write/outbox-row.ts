@@ -9,12 +9,7 @@ import {
 } from '../../../definitions/model/package-model.ts';
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
-import {
-  DEFAULT_TERMS,
-  editionTermsOf,
-  withChainTerm,
-  type TaskTerms,
-} from '../../../definitions/model/task-contract.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { http, pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
@@ -53,8 +48,7 @@ export function outboxRows(
     const task = channel?.task ?? null;
     const service =
       channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
-    const stated = termsOf(send, task, service?.policy, isTask ? editionTermsOf(model) : undefined);
-    const terms = isTask ? withChainTerm(stated, model) : stated;
+    const terms = termsOf(send, task, service?.policy) ?? (isTask ? DEFAULT_TERMS : undefined);
     // An undefined delay is not stored. A missing key is read like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
@@ -100,14 +94,13 @@ function followsService({ expectsAnswer }: SendEffect, transport: string): boole
   return expectsAnswer || transport === pull.name;
 }
 
-/** A call's terms override its channel's, which override the edition's and the service's. Returns undefined for a task without a contract. */
+/** A call's terms override its channel's, which override the service's. Returns undefined if none of them states any. */
 function termsOf(
   { retry }: SendEffect,
   task: TaskPolicy | null,
   service: ServicePolicy | undefined,
-  ofEdition: TaskTerms | undefined,
 ): TaskTerms | undefined {
-  const own = task?.contract?.terms ?? ofEdition;
+  const own = task?.contract?.terms;
   if (service === undefined && retry === undefined) return own;
   const backoff = backoffOfTask(retry, task, service?.backoff ?? null);
   const timeoutMs = own?.timeoutMs ?? service?.timeoutMs ?? null;

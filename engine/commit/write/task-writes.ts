@@ -36,7 +36,7 @@ export function writeRuns(
   runner: StatementRunner,
   ends: readonly AttemptEnd[],
 ): Promise<ReadonlyMap<string, number>> | null {
-  const ofRuns = ends.filter(({ task }) => task?.terms?.isStep === true);
+  const ofRuns = ends.filter(({ task }) => task?.terms.isStep === true);
   const ended = ofRuns.flatMap(endedJobOf);
   const reopened = ofRuns.filter(({ call }) => call.action.kind === 'rearm').map(({ facts }) => facts);
   if (ended.length + reopened.length === 0) return null;

@@ -8,7 +8,7 @@
 import type { Sender } from '../../core/state/stimulus.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
-import { HAS_CONTRACT, IS_JOB, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
+import { IS_JOB, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
 import type { TaskPlace } from '../tasks/tasks.ts';
 
 /** A delivery or task for which its instance no longer waits. */
@@ -31,13 +31,13 @@ withdrawn AS (
   ${task}
   RETURNING t.id, t.generation, t.lock_owner, t.channel, t.instance_id, t.idempotency_key, t.failed_at,
     t.deployment_id, t.visible_at, CASE WHEN NOT ${isTimeout} THEN t.lock_token_hash END AS token_hash,
-    ${HAS_CONTRACT} AS has_contract, ${undoableCallOf('t')} AS undoable_call
+    ${undoableCallOf('t')} AS undoable_call
 ),
 receipted AS (
   INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id,
-    token_hash, lock_expires_at, deployment_id, has_contract, undoable_call)
+    token_hash, lock_expires_at, deployment_id, undoable_call)
   SELECT w.id, w.generation, NULL, 'withdrawn', w.lock_owner, NULL, w.channel, w.instance_id,
-    w.token_hash, w.visible_at, w.deployment_id, w.has_contract, w.undoable_call
+    w.token_hash, w.visible_at, w.deployment_id, w.undoable_call
   FROM withdrawn AS w
   ON CONFLICT (task_id, generation) DO NOTHING
 )

@@ -1,6 +1,5 @@
 /** Reads how long the oldest due row of each of the engine's loops has waited, whatever keeps it. */
 import { returningRows } from '../driver/returning.ts';
-import { HAS_CONTRACT } from '../tasks/contract-rules.ts';
 
 const first = (column: string, rows: string, order = column): string =>
   `SELECT ${column} FROM ${rows} ORDER BY ${order} LIMIT 1`;
@@ -23,10 +22,7 @@ const DUE_SINCE = {
   schedules: first('due_at', 'schedule'),
   signals: first('created_at', 'signal_delivery WHERE NOT held', 'id'),
   deliveries: FIRST_DELIVERY,
-  'expired-locks': first(
-    't.visible_at',
-    `external_task AS t WHERE t.lock_owner IS NOT NULL AND ${HAS_CONTRACT}`,
-  ),
+  'expired-locks': first('t.visible_at', 'external_task AS t WHERE t.lock_owner IS NOT NULL'),
   buffer: first('created_at', 'buffer_check', 'id'),
   'sql-sends': 'SELECT min(created_at) FROM send_queue',
   // An operation that has paused itself has a code. One that a person has paused has none.

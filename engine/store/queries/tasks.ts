@@ -8,6 +8,7 @@ import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
 import { HIDDEN_ERROR, hidingErrors } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
+import { TASK_TERMS } from '../tasks/stored-terms.ts';
 import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';
 import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -36,7 +37,7 @@ export interface TaskSummary extends Sent {
   readonly progress: string | null;
   readonly progressAt: Date | null;
   readonly failedAt: Date | null;
-  readonly terms: TaskTerms | null;
+  readonly terms: TaskTerms;
   readonly createdAt: Date;
 }
 
@@ -63,7 +64,7 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, ve
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN visible_at END AS "lockExpiresAt",
   state = 'open' AND lock_owner IS NULL AND visible_at > now() AS "isDelayed",
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
-  policy -> 'contract' AS terms, ${HIDDEN_ERROR},
+  ${TASK_TERMS} AS terms, ${HIDDEN_ERROR},
   last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
 
 export const IS_LOCKED = either(

@@ -4,10 +4,10 @@
  * - The task's state does not change here. If the new retries make it terminal or reopen it, the caller does that next.
  * - A request to extend the lock changes nothing at all if the task has no lock.
  * - The policy records that the retries were set explicitly. Until then, Camunda 7 clients are told that none are set.
- * - The retries of a task under a contract cannot be changed here, and a blocked task cannot be changed at all.
+ * - The retries cannot be changed here if the task's contract governs its attempts, and a blocked task cannot be changed at all.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { HAS_CONTRACT, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
+import { GOVERNS_ATTEMPTS, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 export interface TaskAdjustment {
@@ -34,7 +34,7 @@ SET retries = COALESCE($2::integer, t.retries),
   END
 WHERE t.id = $1::uuid
   AND ($4::double precision IS NULL OR (t.lock_owner IS NOT NULL AND t.visible_at > now()))
-  AND ($2::integer IS NULL OR NOT ${HAS_CONTRACT})
+  AND ($2::integer IS NULL OR NOT ${GOVERNS_ATTEMPTS})
   AND t.state <> 'blocked'
   AND NOT ${IS_INTERRUPTED}
 RETURNING t.channel, t.instance_id AS "instanceId", t.state = 'failed' AS "isTerminal"`,

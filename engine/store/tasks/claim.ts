@@ -175,13 +175,13 @@ weighed AS (
 const WANTED_LOCK_END = `now() + interval '1 millisecond'
       * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision)`;
 
-/** Locks the rows of the picked tasks and assigns them to workers. It assigns none if any of them still has an expired lock. */
+/** Locks the rows of the picked tasks and assigns them to workers. */
 const GRANTED = `
 locked AS (
-  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_expired
+  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address
   FROM weighed AS w
   CROSS JOIN LATERAL (
-    SELECT t.ctid AS address, t.lock_owner IS NOT NULL AS is_expired
+    SELECT t.ctid AS address
     FROM external_task AS t
     WHERE t.ctid = w.address
       AND t.state <> 'failed'
@@ -204,7 +204,6 @@ granted AS (
     visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
   FROM locked AS l
   WHERE t.ctid = l.address
-    AND NOT EXISTS (SELECT FROM locked WHERE is_expired)
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
     t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, t.value_bytes, l.group_no, l.position
@@ -216,7 +215,7 @@ const NO_TASK = Array.from({ length: 25 }, () => 'NULL').join(', ');
 /** Selects the claim's result: the granted tasks, the picked tasks that were not granted, and each queue's leftover count. */
 const selectResult = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
-  false AS "isExpired", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
+  g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
@@ -225,7 +224,6 @@ SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::inte
 FROM granted AS g
 UNION ALL
 SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue,
-  bool_or(w.id IN (SELECT id FROM locked WHERE is_expired)),
   ${NO_TASK}${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;
@@ -307,7 +305,7 @@ export const FAIR_CLAIM = fairClaim(false);
 /** The fair claim with limits for each key takes four more parameters, and counts each queue's keys that it has passed over. */
 export const CLAIM_WITHIN_KEY_LIMITS = `${fairClaim(true)}
 UNION ALL
-SELECT NULL, NULL, k.queue, false, ${NO_TASK}, NULL, count(*)::integer
+SELECT NULL, NULL, k.queue, ${NO_TASK}, NULL, count(*)::integer
 FROM visited_key AS k
 WHERE k.room <= 0
 GROUP BY k.queue`;

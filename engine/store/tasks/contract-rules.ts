@@ -1,12 +1,14 @@
 /** The rules of a contract as pieces of SQL. Every statement that takes, extends or checks a lock is built from them. */
 
-export const HAS_CONTRACT = `t.policy -> 'contract' IS NOT NULL`;
+/** This holds for a due task `t` that a claim may pick. An expired lock is left to the loop that settles it whether or not anybody fetches. */
+export const IS_SETTLED = 't.lock_owner IS NULL';
 
 /**
- * This holds for a due task `t` that a claim may pick. The expired lock of a contract's task is left to the loop that settles such locks
- * whether or not anybody fetches.
+ * This holds for a task `t` whose contract says how it is repeated. The Camunda APIs can set the retries of any other task, and
+ * lock it before its retry time, as the clients of those engines expect.
  */
-export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NULL)`;
+export const GOVERNS_ATTEMPTS = `(num_nonnulls(t.policy -> 'contract' ->> 'backoff', t.policy -> 'contract' ->> 'timeoutMs',
+    t.policy -> 'contract' ->> 'effect', t.policy -> 'contract' ->> 'isReplayForbidden', t.policy -> 'contract' ->> 'isStep') > 0)`;
 
 /** An extension that began just before a lock expired may commit just after it. So a gate counts the lock a little longer. */
 export const EXPIRY_MARGIN_MS = 250;

@@ -5,12 +5,11 @@
  *    rank in that group is the slot's position.
  * F2 Only picked tasks are locked. Candidates are read without locks. The picked ones are locked by `ctid` with SKIP LOCKED and
  *    checked again, so a task that another replica took meanwhile is skipped and reported as contended.
- * F3 A task is fetchable if it is open, not held, visible and before any deadline, by the database's clock. A contract's task
- *    with an expired lock is not fetchable until a turn has settled that lock.
+ * F3 A task is fetchable if it is open, not held, visible and before any deadline, by the database's clock. A task with an
+ *    expired lock is not fetchable until that attempt has been ended.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
  * F5 The result counts each queue's candidates that were not picked, so no fetchable task is forgotten.
- * F6 A claim ends no attempt. If it picks a task whose lock has expired, it hands out nothing and names that task, so that its
- *    caller can end the attempt and claim again, in the same order.
+ * F6 A claim ends no attempt. The loop for lost locks does that.
  * F7 A lock ends when `lockEnd` says, and a new one begins without a progress note.
  * F8 The usual claim has a cheaper statement, with the same result as the full one.
  * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
@@ -135,8 +134,6 @@ export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
   /** The tasks that were picked but not granted, usually because another transaction had locked or taken them. */
   readonly contendedIds: readonly string[];
-  /** The picked tasks that still have an expired lock. The caller must end their attempts and claim again (F6). */
-  readonly expiredIds: readonly string[];
   /** The queues that still have fetchable tasks. Each count is a lower bound, and not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
   /** The fairness key whose turn is next, for each fair queue that has tasks left. */
@@ -201,7 +198,6 @@ type FetchRow =
   | {
       readonly id: null;
       readonly contendedId: string | null;
-      readonly isExpired: boolean;
       /** Identifies the queue that has tasks left, by the index of its first entry in the request's `pairs`. */
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
@@ -241,7 +237,6 @@ export async function fetchAndLock(
   ]);
   const tasks: ClaimedRow[] = [];
   const contendedIds: string[] = [];
-  const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
   const keys = isFair(request)
     ? { nextKeys: new Map<string, string>(), blockedKeyCounts: new Map<string, number>() }
@@ -251,7 +246,6 @@ export async function fetchAndLock(
       tasks.push(row);
     } else if (row.contendedId !== null) {
       contendedIds.push(row.contendedId);
-      if (row.isExpired) expiredIds.push(row.contendedId);
     } else {
       const queue = pairs[row.leftoverQueue]?.queue ?? '';
       if (typeof row.blockedKeyCount === 'number') keys?.blockedKeyCounts.set(queue, row.blockedKeyCount);
@@ -259,7 +253,7 @@ export async function fetchAndLock(
       if (typeof row.nextKey === 'string') keys?.nextKeys.set(queue, row.nextKey);
     }
   }
-  const result = { tasks: await openFetched(connection, tasks), contendedIds, expiredIds, leftover };
+  const result = { tasks: await openFetched(connection, tasks), contendedIds, leftover };
   return keys === null ? result : { ...keys, ...result };
 }
 

@@ -8,7 +8,7 @@
  * - A statement holds no other row while it waits for a turn that has locked the task.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
+import { GOVERNS_ATTEMPTS, lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 /** Identifies a task, a worker that acts on it, and the token that proves the worker's lock. */
@@ -157,8 +157,8 @@ export async function noteProgress(
 
 /**
  * Locks a task by its id, even before its retry time. A worker that already holds the task gets a new lock, which ends its
- * earlier attempt. Neither applies to a task under a contract, which can be locked only when a fetch could take it. Uses
- * `external_task_pkey`.
+ * earlier attempt. Neither applies if the task's contract governs its attempts: it can then be locked only when a fetch could take
+ * it. Uses `external_task_pkey`.
  */
 export const LOCK_TASK: Statement = {
   name: 'lock_task',
@@ -176,8 +176,8 @@ WHERE t.id = $1::uuid
   AND NOT t.held
   AND (t.lock_owner IS NULL OR (t.lock_owner = $2::text AND t.visible_at > now()))
   AND (t.deadline IS NULL OR t.deadline > now())
-  AND (t.visible_at <= now() OR t.policy -> 'contract' IS NULL)
-  AND (t.deployment_id = $5::text OR t.policy -> 'contract' IS NULL)
+  AND (t.visible_at <= now() OR NOT ${GOVERNS_ATTEMPTS})
+  AND t.deployment_id = $5::text
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
@@ -187,11 +187,11 @@ export async function lockTask(
   lock: TaskClaimant & {
     readonly tokenHash: Uint8Array;
     readonly lockDurationMs: number;
-    /** A contract may pin a release, so its task is locked only in the deployment for which the caller has checked that. */
-    readonly checkedDeploymentId?: string | null;
+    /** A channel may pin a release, so its task is locked only in the deployment for which the caller has checked that. */
+    readonly checkedDeploymentId: string | null;
   },
 ): Promise<HeldLock | null> {
-  const { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId = null } = lock;
+  const { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId } = lock;
   const [row] = await connection.run<HeldLock>(LOCK_TASK, [
     taskId,
     workerId,

@@ -1,14 +1,13 @@
-/** Finds the expired locks of tasks that are under a contract. No fetch takes such a task before a turn has settled its lock. */
+/** Finds the expired locks of tasks. No fetch takes such a task before its attempt has been ended. */
 import type { Statement } from '../driver/database.ts';
 import { returningOne, returningRows } from '../driver/returning.ts';
 import { notSetAside, returningDue } from '../triggers/set-aside.ts';
 import type { DueReads, NextTimer } from '../triggers/timers.ts';
-import { HAS_CONTRACT } from './contract-rules.ts';
 
-/** The locked tasks under a contract. The condition matches the partial index `external_task_expiry`. */
-const LOCKED = `external_task AS t WHERE t.lock_owner IS NOT NULL AND ${HAS_CONTRACT}`;
+/** The locked tasks. The condition matches the partial index `external_task_lock`. */
+const LOCKED = 'external_task AS t WHERE t.lock_owner IS NOT NULL';
 
-/** Uses `external_task_expiry`. The row locks end with the statement. They only skip the tasks that a turn has locked. */
+/** Uses `external_task_lock`. The row locks end with the statement. They only skip the tasks that a turn has locked. */
 const selectDue = (filter: string): string => `
 SELECT t.id, (extract(epoch FROM now() - t.visible_at) * 1000)::double precision AS "lateMs"
 FROM ${LOCKED} AND t.visible_at <= now()${filter}
@@ -40,7 +39,7 @@ export interface LostLock {
 /** Reads at most `limit` tasks, the longest expired first. */
 export const dueLostLocks = returningDue<LostLock>(DUE_LOST_LOCKS, DUE_LOST_LOCKS_EXCEPT);
 
-/** Uses `external_task_expiry`, twice. */
+/** Uses `external_task_lock`, twice. */
 const selectNext = (since = '', until = ''): string => `
 SELECT (extract(epoch FROM now()) * 1000)::double precision AS "nowMs",
   (SELECT min(t.visible_at) FROM ${LOCKED} AND t.visible_at <= now()${since}) IS NOT NULL AS "isOneDue",

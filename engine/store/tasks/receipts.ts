@@ -50,11 +50,10 @@ export interface FoundReceipt
   readonly status: Attempt['status'] | 'withdrawn' | 'cancelled';
   /** The token hash of the attempt, or of a withdrawn task's lock until that would have expired. A timeout leaves none. */
   readonly tokenHash: Uint8Array | null;
-  /** The deployment, tenant, module and `hasContract` are set only if the task was withdrawn. */
+  /** The deployment, tenant and module are set only if the task was withdrawn. */
   readonly deploymentId: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
-  readonly hasContract: boolean;
   readonly isBlocked: boolean;
   /** This is set if the task was withdrawn and its call has undo steps. */
   readonly undoableCall?: UndoableCall | null;
@@ -84,7 +83,7 @@ export const FIND_RECEIPTS: Statement = {
   text: `
 SELECT r.of, task_id AS "taskId", generation, status, channel, instance_id AS "instanceId", lock_owner AS "lockOwner",
   token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash", reason_code AS "reasonCode",
-  retries, ended_at AS "endedAt", deployment_id AS "deploymentId", d.tenant, d.module, has_contract AS "hasContract",
+  retries, ended_at AS "endedAt", deployment_id AS "deploymentId", d.tenant, d.module,
   undoable_call AS "undoableCall",
   EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
 FROM (
@@ -92,21 +91,21 @@ FROM (
     CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash,
     CASE completion_id WHEN '' THEN task_id || '-' || generation ELSE completion_id END AS completion_id,
     body_hash, NULL AS reason_code,
-    NULL::integer AS retries, created_at AS ended_at, deployment_id, has_contract, undoable_call
+    NULL::integer AS retries, created_at AS ended_at, deployment_id, undoable_call
   FROM receipt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
   SELECT 'task', task_id, generation, status, channel, instance_id, lock_owner, NULL, completion_id, body_hash,
-    NULL, NULL, ended_at, NULL, false, NULL
+    NULL, NULL, ended_at, NULL, NULL
   FROM task_attempt AS a
   WHERE task_id = ANY ($1::uuid[]) AND ${SERVES_AS_RECEIPT}
   UNION ALL
   SELECT 'attempt', task_id, generation, status, channel, instance_id, lock_owner, token_hash, completion_id, body_hash,
-    reason_code, retries, ended_at, NULL, false, NULL
+    reason_code, retries, ended_at, NULL, NULL
   FROM task_attempt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
-  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, false, NULL
+  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, NULL
   FROM run_step
   WHERE id = ANY ($1::uuid[]) AND outcome = 'CANCELLED'
 ) AS r

@@ -7,12 +7,13 @@ import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import { HIDDEN_ERROR, hidingErrors } from './hidden-errors.ts';
+import { TASK_TERMS } from './stored-terms.ts';
 
 export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {
   readonly expectsAnswer: boolean;
   readonly state: 'open' | 'failed' | 'blocked';
   readonly attempts: number;
-  readonly terms: TaskTerms | null;
+  readonly terms: TaskTerms;
   readonly policy: object;
   readonly lastError: string | null;
   readonly contentType: string;
@@ -24,7 +25,7 @@ export const READ_REPLAYABLE_TASK: Statement = {
   name: 'read_replayable_task',
   text: `
 SELECT id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId", process_id AS "processId",
-  element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms, policy,
+  element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, ${TASK_TERMS} AS terms, policy,
   last_error AS "lastError", ${HIDDEN_ERROR}, content_type AS "contentType", body, value_bytes AS "valueBytes"
 FROM external_task
 WHERE id = $1::uuid`,

@@ -17,9 +17,11 @@ import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
 import { attemptEnd, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
 import type { HiddenError } from './hidden-errors.ts';
+import { TASK_TERMS } from './stored-terms.ts';
 
 /** The fields of a task's column `policy` that the engine's code reads. */
 export interface StoredPolicy {
+  /** Read it with `termsOf`, which knows the default. */
   readonly contract?: TaskTerms;
   /** If this is null, the operator's default applies. */
   readonly retryTimeoutMs?: number | null;
@@ -59,8 +61,7 @@ export interface TaskRecord extends Omit<Sent, 'version'> {
   /** The lock ends, or has ended, at the attempt's timeout. Only an expired lock needs this, so the row cache leaves it out. */
   readonly endsAtTimeout?: boolean | null;
   readonly state: 'open' | 'failed' | 'blocked';
-  /** The terms are null if the task's channel has no contract. */
-  readonly terms: TaskTerms | null;
+  readonly terms: TaskTerms;
   readonly policy: StoredPolicy;
   readonly retries: number;
   readonly failures: number;
@@ -77,7 +78,7 @@ export interface TaskRecord extends Omit<Sent, 'version'> {
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   process_id AS "processId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
   expects_answer AS "expectsAnswer", generation, lock_owner AS "lockOwner", lock_token_hash AS "lockTokenHash",
-  (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent", state, policy -> 'contract' AS terms, policy,
+  (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent", state, ${TASK_TERMS} AS terms, policy,
   retries, failures, lost_locks AS "lostLocks", content_type AS "contentType", locked_at AS "lockedAt",
   created_at AS "createdAt", visible_at >= ${attemptEnd('locked_at', 'policy')} AS "endsAtTimeout"`;
 

@@ -279,7 +279,7 @@ export const RELEASE_LOCKS: Statement = {
   text: `
 WITH freed AS (
   UPDATE external_task AS t
-  SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, lost_locks = 0, visible_at = t.created_at
+  SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, visible_at = t.created_at
   FROM unnest($1::uuid[], $2::bytea[]) AS held (id, token_hash)
   WHERE t.id = ANY ($1::uuid[])
     AND t.id = held.id

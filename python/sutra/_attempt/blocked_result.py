@@ -18,7 +18,7 @@ class ResultBlockedError(Exception):
     pass
 
 
-def is_lost_on_the_way(error: CallError) -> bool:
+def _is_lost_on_the_way(error: CallError) -> bool:
     """The try has got no answer from the engine, and nobody has asked the worker to wait or to sign in."""
     return error.status == 408 or (error.code is None and error.status not in (401, 429))
 
@@ -31,9 +31,9 @@ class BlockedResult:
     async def check(self, error: CallError) -> None:
         """Takes the error of each try that has failed. Raises `ResultBlockedError`."""
         failed_at = monotonic()
-        if is_lost_on_the_way(error) and failed_at - self._probed_at < _PROBE_INTERVAL_SECONDS:
+        if _is_lost_on_the_way(error) and failed_at - self._probed_at < _PROBE_INTERVAL_SECONDS:
             return
-        is_answering = is_lost_on_the_way(error) and await self._probe()
+        is_answering = _is_lost_on_the_way(error) and await self._probe()
         self._probed_at = monotonic()
         self._answering_since = min(self._answering_since, self._probed_at) if is_answering else inf
         if failed_at - self._answering_since >= _PATIENCE_SECONDS:

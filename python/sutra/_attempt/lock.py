@@ -34,7 +34,7 @@ _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
     "SUTRA.TENANT.REMOVED": (WithdrawnError, "cancelled"),
     "SUTRA.EXTERNAL_TASK.NOT_FOUND": (WithdrawnError, "done"),
 }
-# The waits after refusals for lack of capacity, for a task with a contract. The last one repeats.
+# The waits after refusals for lack of capacity. The last one repeats.
 _CAPACITY_WAITS = (0.05, 0.1, 0.2, 0.25)
 # How long a call is repeated under a lock that is still being extended. A guess.
 MAX_REPEAT_SECONDS = 900
@@ -86,7 +86,6 @@ class Lock:
     duration: float = 0
     expires_at: float = 0
     deadline: float = inf
-    has_contract: bool = False
     is_undoable: bool = False
     outage_grace: float = 0
     """The engine keeps the lock for this long after an outage."""
@@ -143,12 +142,12 @@ class Lock:
         With an outage grace only the engine knows when the lock ends, so a report is repeated for a fixed time.
         """
         wanted_until = inf if self.is_undoable else self.deadline
-        latest = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until) if self.has_contract else inf
+        latest = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until)
         if name == "publish":
             latest = monotonic() + _MAX_PUBLISH_SECONDS
         kept_until, max_wait = -inf, self.max_backoff
         if self.outage_grace and name not in ("credentials", "publish"):
-            kept_until = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until)
+            kept_until = latest
             max_wait = min(max_wait, self._grace_interval)
         backoff, refusals = Backoff(max_wait), 0
         self.had_lost_answer = False
@@ -271,5 +270,5 @@ class Lock:
         return None
 
     def _capacity_wait(self, error: CallError, count: int) -> float | None:
-        is_capacity = self.has_contract and (error.code or "").endswith(".CAPACITY")
+        is_capacity = (error.code or "").endswith(".CAPACITY")
         return _CAPACITY_WAITS[min(count, len(_CAPACITY_WAITS) - 1)] if is_capacity else None

@@ -72,8 +72,7 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         # The engine keeps less, and marks what it cut.
         errorMessage=(str(failure) or type(error).__name__)[:10_000],
         errorDetails=details[:200_000] or None,
-        # A failure with an id gets a receipt, which costs a turn. So only tasks with a contract send the id.
-        completionId=task.effect and _completion_id(task),
+        completionId=_completion_id(task),
         outcome=failure.outcome,
         doubt="unanswered" if task.undoable and (is_unanswered(failure) or is_unanswered(error)) else None,
         code=failure.code,

@@ -44,8 +44,8 @@ from ..errors import (
     WithdrawnError,
 )
 from ..task import Event, Task
-from .blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
-from .lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out
+from .blocked_result import BlockedResult, ResultBlockedError
+from .lock import Lock, loss_of, ran_out
 from .publish import Publisher
 from .report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
 
@@ -210,7 +210,7 @@ class Run:
 
     async def work(self, channel: Channel, listeners: Listeners, on_result: Callable[[], None]) -> None:
         """`on_result` is called before a result is reported, but not for a failure, whose task may return at once."""
-        keeping = self._lock.keep_soon(self._stop_keeping, self._lock_ended)
+        keeping = self._lock.keep_soon(self._stop_keeping, self.abort)
         try:
             await self._attempt(channel, listeners, on_result)
         finally:
@@ -238,8 +238,6 @@ class Run:
             if await self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
                 await warn("task %s: %s", self.task.id, _RESULT_AFTER_LOSS)
             return
-        if self.task.effect is None and report.call == "failure":
-            self._stop_keeping.set()
         if report.call == "complete":
             on_result()
         if not self._has_ended:
@@ -351,11 +349,6 @@ class Run:
                 failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
                 await self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
 
-    def _lock_ended(self, reason: AbortedError) -> None:
-        # The result itself may be what has ended the lock.
-        if not self._is_reporting or self.task.effect is not None:
-            self.abort(reason)
-
     def _is_interrupted(self) -> bool:
         return self.task.undoable and isinstance(self._reason, (WithdrawnError, DeadlineError))
 
@@ -381,7 +374,7 @@ class Run:
         elif report.call == "failure":
             # The handler has stopped because it was told to, which is no failure of the work.
             await self._lose(loss)
-        elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
+        elif loss.code is None or isinstance(loss, WithdrawnError):
             await self._report(report, loss.code is not None)
         else:
             await self._lose(loss)
@@ -414,8 +407,6 @@ class Run:
 
     async def _report(self, report: Report, is_held: bool) -> None:
         self._is_reporting = True
-        if self.task.effect is None and report.call == "failure":
-            self._stop_keeping.set()
         try:
             body = await self._encode(report)
         except Exception as error:
@@ -439,9 +430,6 @@ class Run:
                 await self._lose(LockLostError(f"the {report.call} could not be reported: {error}", error.code))
             elif loss is None:
                 await self._report_refusal(report, error, is_held)
-            elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:
-                # Such a failure has no id. If the engine took it the first time, that ended the lock.
-                await self._end(Event("failed", self.task, "UNKNOWN", report.error))
             else:
                 await self._lose(loss)
         return None
@@ -453,16 +441,7 @@ class Run:
         return encode() if stringify is dumps else await self._in_thread(encode)
 
     def _watch_result(self) -> Callable[[CallError], Awaitable[None]]:
-        result = BlockedResult(partial(self._lock.probe, self._stop_keeping))
-        kept_until = monotonic() + MAX_REPEAT_SECONDS
-
-        async def before_repeat(error: CallError) -> None:
-            is_travelling = is_lost_on_the_way(error) and monotonic() < kept_until
-            if self.task.effect is None and not is_travelling:
-                self._stop_keeping.set()
-            await result.check(error)
-
-        return before_repeat
+        return BlockedResult(partial(self._lock.probe, self._stop_keeping)).check
 
     async def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
         """The engine has refused a report while the lock still holds. This reports a failure, or amends that one."""

@@ -204,7 +204,7 @@ class Fetcher:
         # If the deadline has shortened the lock, only the server's time tells how much time is left.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
         lock = self._lock_of(wire)
-        lock.duration, lock.has_contract = duration, task.effect is not None
+        lock.duration = duration
         lock.is_undoable = task.undoable
         if grace := answer.headers["sutra-outage-grace"]:
             lock.outage_grace = seconds_of(grace, "sutra-outage-grace")

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { serviceOf } from '../../../definitions/model/service-policy.ts';
-import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import {
   contractDigest,
   contractDocumentOf,
@@ -79,7 +79,7 @@ export function contractView({ model, channel, source }: ServedChannel): View {
     digest: contractDigest(contractDocumentOf(model, channel)),
     inputSchema: schemaOf(channel.task?.contract?.inputSchemaName),
     outputSchema: schemaOf(channel.schemaName),
-    ...policyView(contractTermsOf(model, channel) ?? DEFAULT_TERMS),
+    ...policyView(contractTermsOf(channel)),
   };
 }
 
@@ -96,7 +96,7 @@ export function previewView(
     handlerVersion: version,
     isReplayable: refusal === null,
     reason: refusal?.message ?? null,
-    ...policyView(task.terms ?? DEFAULT_TERMS),
+    ...policyView(task.terms),
     attempts: task.attempts,
     lastError: task.lastError && shown(task.lastError),
     executions: executions.map((each) => executionView({ ...each, error: each.error && shown(each.error) })),

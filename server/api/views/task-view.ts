@@ -13,7 +13,7 @@ import { backoffView } from './service-view.ts';
 /** Shows a task's summary, with its contract, and with its progress note parsed from JSON. */
 export function taskSummaryView(summary: TaskSummary): Record<string, unknown> {
   const { terms, ...task } = withPublicKey(summary);
-  const view = terms === null ? task : { ...task, contract: contractView(terms) };
+  const view = { ...task, contract: contractView(terms) };
   if (task.progress === null) return view;
   const note = parseExactJsonText(task.progress);
   return { ...view, progress: note.ok ? note.value : null };

@@ -10,7 +10,7 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
-import { reportFailure, settlingLostLocks } from '../../support/task-calls.ts';
+import { reportFailure } from '../../support/task-calls.ts';
 import { clearTasks, counted, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 import type { CountedDatabase } from './parked-tasks.ts';
 
@@ -46,7 +46,6 @@ for (const target of testDatabases()) {
       dispatcher = new TaskDispatcher({
         database: view.database,
         defaultLockDurationMs: LONG_MS,
-        settleLostLocks: settlingLostLocks(real),
         replicaId: 'here',
         meter: silentMeter,
         log: silentLog,

@@ -9,7 +9,6 @@ import type { OutgoingRow } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
-import { settlingLostLocks } from '../../support/task-calls.ts';
 import { clearTasks, counted, query, seedTasks, type CountedDatabase } from './parked-tasks.ts';
 
 const LONG_MS = 60_000;
@@ -65,7 +64,6 @@ for (const target of testDatabases()) {
       dispatcher = new TaskDispatcher({
         database: view.database,
         defaultLockDurationMs: DEFAULT_LOCK_MS,
-        settleLostLocks: settlingLostLocks(real),
         replicaId: 'here',
         meter: silentMeter,
         log: silentLog,

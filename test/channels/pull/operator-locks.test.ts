@@ -14,7 +14,7 @@ import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
-import { reportFailure, taskCalls, settlingLostLocks } from '../../support/task-calls.ts';
+import { reportFailure, taskCalls } from '../../support/task-calls.ts';
 import { clearTasks, query, seedTasks, type Seed } from './parked-tasks.ts';
 
 const { externalTask: settings } = testSettings;
@@ -52,7 +52,6 @@ for (const target of testDatabases()) {
       dispatcher = new TaskDispatcher({
         database,
         defaultLockDurationMs: 30_000,
-        settleLostLocks: settlingLostLocks(database),
         replicaId: 'here',
         meter: silentMeter,
         log: silentLog,

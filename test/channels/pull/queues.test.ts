@@ -6,7 +6,6 @@ import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import { HandOff } from '../../../channels/pull/dispatch/hand-off.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
-import { settlingLostLocks } from '../../support/task-calls.ts';
 import { clearTasks, counted, seedTasks } from './parked-tasks.ts';
 
 const LONG_MS = 60_000;
@@ -23,7 +22,6 @@ for (const target of testDatabases()) {
       const opened = new TaskDispatcher({
         database,
         replicaId,
-        settleLostLocks: settlingLostLocks(database),
         log: silentLog,
         tickMs: LONG_MS,
         ...options,

@@ -14,7 +14,7 @@ import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { InProcessDatabase } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
-import { taskCalls, settlingLostLocks } from '../../support/task-calls.ts';
+import { taskCalls } from '../../support/task-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
@@ -63,7 +63,6 @@ for (const target of testDatabases()) {
           new TaskDispatcher({
             database,
             defaultLockDurationMs: LONG_MS,
-            settleLostLocks: settlingLostLocks(database),
             replicaId: `replica-${index}`,
             meter: silentMeter,
             log: silentLog,

@@ -122,7 +122,7 @@ export const contractRoutes: readonly RestRoute[] = [
     tag: 'instances',
     summary: 'The receipts and lost locks of the tasks of an instance, oldest first: the latest 1,000.',
     params: instanceParams,
-    answers: { 200: jsonDoc('The attempts; none for tasks without a contract.', 'Attempts') },
+    answers: { 200: jsonDoc('The attempts.', 'Attempts') },
     handle: async ({ params: { id }, scope }, { database }) => {
       const latest = await listInstanceAttempts(database, id, MAX_LISTED_ATTEMPTS + 1);
       const shown = latest.slice(0, MAX_LISTED_ATTEMPTS).filter((attempt) => isInScope(scope, attempt));

@@ -7,7 +7,6 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { BACKOFF_OF_PRESET, POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
 import { TASK_EFFECTS, type Backoff } from '../../../../definitions/model/task-contract.ts';
-import { contractTermsOf } from '../../../../definitions/package/contract-document.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { splitVersion } from '../../../../engine/runs/replay.ts';
@@ -100,8 +99,6 @@ function publishRoute({ runChannels, tasks }: Deps): RestRoute {
   });
 }
 
-const isContract = ({ model, channel }: ServedChannel): boolean =>
-  contractTermsOf(model, channel) !== undefined;
 const placeOf = ({
   model: { identity },
   channel,
@@ -124,7 +121,6 @@ const listRoute = defineRoute({
   handle: async ({ query: { tenant, module, limit, cursor }, scope }, { runChannels }) => {
     const [after = ''] = cursor === null ? [] : decodeCursor('list_contracts', cursor, [/./]);
     const found = (await runChannels.declared())
-      .filter(isContract)
       .map((served) => ({ served, place: placeOf(served), key: Object.values(placeOf(served)).join(' ') }))
       .filter(
         ({ place }) => place.tenant === (tenant ?? place.tenant) && place.module === (module ?? place.module),
@@ -163,7 +159,7 @@ const testRoute = defineRoute({
     requirePlace(scope, { tenant, module, channel });
     const isMeant = (served: ServedChannel): boolean =>
       isDeepStrictEqual(placeOf(served), { tenant, module, channel });
-    const served = (await runChannels.declared()).filter(isContract).find(isMeant);
+    const served = (await runChannels.declared()).find(isMeant);
     if (served === undefined)
       throw new EngineError(
         'SUTRA.CONTRACT.NOT_FOUND',

@@ -412,7 +412,7 @@ const taskFields: Readonly<Record<string, Schema>> = {
   priority: { type: 'integer' },
   deadline: orNull(instant),
   state: oneOf(TASK_STATES),
-  'contract?': {
+  contract: {
     ...object({
       effect: oneOf(['unknown', 'idempotent', 'once']),
       timeout: orNull(text),
@@ -421,7 +421,7 @@ const taskFields: Readonly<Record<string, Schema>> = {
       onTerminal: oneOf(['wait', 'suspend']),
       backoff: orNull(object(backoffFields(text))),
     }),
-    description: 'As it was when the task was parked. Absent: its channel had none.',
+    description: 'As it was when the task was parked.',
   },
   lastError: orNull(text),
   progress: { description: 'What the worker of the latest lock said last: any JSON value.' },
@@ -480,11 +480,6 @@ const deadLetters: Readonly<Record<string, Schema>> = {
     instanceId: uuid,
     duplicate: { ...flag, description: 'The message had been taken before: nothing was done.' },
     status: { const: 'REPLAYED' },
-    'warnings?': {
-      ...listOf(text),
-      description:
-        'A job with `debounce` may have replaced a later one, or a duplicate may have other content.',
-    },
   }),
   DiscardDeadLetterAnswer: object({ deadLetterId: uuid, status: { const: 'DISCARDED' } }),
   BufferedMessage: object({

@@ -23,10 +23,7 @@ const RECEIPT_STATUSES = ['completed', 'failed', 'ignored', 'rejected'];
 function outcomeAnswer(usual: string): Schema {
   return object({
     ...taskPlace,
-    status: {
-      ...oneOf([usual, 'FAILED', 'IGNORED', 'REJECTED']),
-      description: `Only ${usual} without a contract.`,
-    },
+    status: oneOf([usual, 'FAILED', 'IGNORED', 'REJECTED']),
     outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
     'receipt?': schemaRef('Receipt'),
   });
@@ -91,11 +88,8 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
       description:
         'Compensation can undo this call. Report how the work ended, even after a request to stop.',
     },
-    'effect?': {
-      ...oneOf(['unknown', 'idempotent', 'once']),
-      description: 'Absent: the channel has no contract.',
-    },
-    'attemptDeadline?': { ...instant, description: 'Under a contract: no extension of this lock passes it.' },
+    effect: oneOf(['unknown', 'idempotent', 'once']),
+    'attemptDeadline?': { ...instant, description: 'No extension of this lock passes it.' },
   }),
   CompleteAnswer: outcomeAnswer('COMPLETED'),
   BpmnErrorAnswer: outcomeAnswer('BPMN_ERROR'),

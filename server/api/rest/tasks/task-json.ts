@@ -69,8 +69,8 @@ function partsOf(task: LockedTask): readonly Uint8Array[] {
     // `JSON.stringify` omits the following fields when they are undefined.
     deadline: task.deadline?.toISOString(),
     undoable: task.policy.isUndoable,
-    effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),
-    attemptDeadline: task.terms === null ? undefined : attemptDeadlineOf(task)?.toISOString(),
+    effect: task.terms.effect ?? 'unknown',
+    attemptDeadline: attemptDeadlineOf(task)?.toISOString(),
   });
   const head = (name: string): Buffer => Buffer.from(`${before.slice(0, -1)},"${name}":`);
   if (!(task.body instanceof Uint8Array)) return [head('body'), ...piecesOf(task.body), TASK_END];
