@@ -8,12 +8,14 @@ import type { LintOptions as PackageLintOptions } from '../definitions/package/r
 import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
 import { operatorLimitsOf } from '../server/api/operator-limits.ts';
 import { cliCodes } from './codes.ts';
+import { fixTargets } from './lint-fix.ts';
 import { earlierVersion, lintTargets } from './lint-targets.ts';
 
 interface LintOptions {
   readonly format: Format;
   readonly maxWarnings: number;
   readonly strict?: true;
+  readonly fix?: true;
   readonly against?: string;
   readonly config?: string;
 }
@@ -41,6 +43,7 @@ export function lintCommand(): Command {
       '--against <folder>',
       'an earlier version of the package: also report what would harm its running instances',
     )
+    .option('--fix', 'first add the = to each value of a flow that could be an expression without it')
     .option('-c, --config <file>', "an engine's configuration: packages are checked against its ceilings")
     .action(lint);
 }
@@ -48,6 +51,7 @@ export function lintCommand(): Command {
 async function lint(targets: readonly string[], options: LintOptions, command: Command): Promise<void> {
   if (options.against !== undefined && targets.length > 1)
     command.error('error: --against compares one package with its earlier version; name only one');
+  if (options.fix) await fixTargets(targets);
   const earlier = options.against === undefined ? {} : { against: await earlierVersion(options.against) };
   const findings = await lintTargets(targets, { ...earlier, ...operatorOf(options) });
   process.stdout.write(`${formats[options.format](findings)}\n`);

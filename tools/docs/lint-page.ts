@@ -246,7 +246,7 @@ Lint reads a \`choose\`, or an exclusive gateway, as a table with the hit policy
 | \`CASE_NEVER_TAKEN\` | \`amount > 1000\` comes after \`amount > 100\`. | |
 | \`END_MISSING\` | A gateway has only its default flow, a handler undoes the work and goes on to \`end: shipped\`, or a daily alert lacks \`continue: true\`. | Remove the gateway, or give that path its own end. |
 | \`TEST_ALWAYS_PASSES\` | A cell is \`>= 100, < 500\`, or a condition is \`kind != "a" or kind != "b"\`. | Write \`-\` or \`else\`. |
-| \`TEXT_READ_AS_NUMBER\`, \`NUMBER_QUOTED\` | \`account: "4100-20"\` gives 4080, and \`zip: "10115"\` a number. A string is \`="4100-20"\`. | Write \`4100 - 20\`, and a number without quotes. |
+| \`TEXT_READ_AS_NUMBER\` | \`account: =4100-20\` gives 4080. A string is \`="4100-20"\`. | Write \`=4100 - 20\`. |
 | \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. \`P1M\` counts on a wait in a loop that only polls, or inside a shorter timeout. | Write \`P0Y5M\`. |
 
 Lint does not ask for a value that an earlier condition tests, for numbers below a first range that begins at 1 or less, or for those above a scale from 0 to 1 or 100.

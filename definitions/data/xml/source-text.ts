@@ -75,12 +75,15 @@ export function joined(at: Written, pieces: readonly (string | Written)[]): Writ
   };
 }
 
+/** FEEL lacks JSON's short escapes for these characters. */
+const LONG_ESCAPES: Readonly<Record<string, string>> = { '\b': '\\u0008', '\f': '\\u000c' };
+
 /** Quotes the text as a FEEL string literal. */
 export function stringLiteral(written: Written): Written {
   const offsets = [0];
   let text = '"';
   Array.from(written.text).reduce((at, character) => {
-    const literal = JSON.stringify(character).slice(1, -1);
+    const literal = LONG_ESCAPES[character] ?? JSON.stringify(character).slice(1, -1);
     for (let unit = 0; unit < literal.length; unit += 1) offsets.push(at);
     text += literal;
     return at + character.length;

@@ -15,9 +15,9 @@ export const flowsCodes = {
     'A warning: a timer, signal or condition has a key that applies only to messages.',
     'Remove the key. It validates and hides nothing there.',
   ),
-  'SUTRA.FLOWS.NUMBER_QUOTED': mistake(
-    'Advice: an expression such as `"10115"` is a number, because YAML removes its quotes before FEEL reads it.',
-    'Write a string as `="10115"`, and a number without quotes.',
+  'SUTRA.FLOWS.EQUALS_MISSING': refusal(
+    'A value of a flow has no `=`, but could be an expression: a name that the flow has or may be given, a FEEL string, or a path, call, list or context.',
+    'Write `=total` for the expression, which `sutra lint --fix` does, or `="total"` for the text.',
   ),
   'SUTRA.FLOWS.KEY_MISLEADING': mistake(
     'Advice: a key of a flow, a user task or an HTTP request is accepted, but does not do what it looks like.',

@@ -24,6 +24,8 @@ export interface Flow {
   /** A flow has at least one start. Each begins an instance at the first step. */
   readonly starts: readonly Start[];
   readonly steps: Steps;
+  /** The values that were written without `=`. Each stands in its step as a FEEL string. */
+  readonly texts?: readonly Written[];
 }
 
 /** `true` or `false`: whether the history has the payloads. BPMN: `q:audit`. */

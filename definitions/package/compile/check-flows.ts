@@ -1,13 +1,18 @@
 /** Checks the keys and variables of flows, with the names that the forms, schemas, decisions and other flows of their package give. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
+import { PayloadTypes } from '../../checks/expressions/payload-types.ts';
+import { variablesOf } from '../../checks/expressions/process-variables.ts';
+import { ENGINE_NAMES } from '../../checks/names/unset-variables.ts';
 import { fieldsOfTask } from '../../checks/types/form-types.ts';
 import { PackageFacts, type TypedParts } from '../../checks/types/package-facts.ts';
 import { VariableTypes } from '../../checks/types/variable-types.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
+import { namesReadIn } from '../../model/variables/reads-and-writes.ts';
 import { checkVariables } from '../../notations/flows/checks/check-variables.ts';
+import { checkTexts, type FlowNames } from '../../notations/flows/checks/forgotten-expressions.ts';
 import { checkMisleadingKeys } from '../../notations/flows/checks/misleading-keys.ts';
 import type { FieldsOf } from '../../notations/flows/checks/uses.ts';
 import { compensationOf } from '../../notations/flows/compensation.ts';
@@ -21,11 +26,18 @@ export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<re
     yield;
     const process = parts.processes.get(flow.id.text);
     if (process === undefined) continue;
+    if (flow.texts?.length) findings.push(...checkTexts(flow, namesOf(process, parts)));
     findings.push(...checkUndoneCalls(flow, process, parts));
     findings.push(...checkVariables(flow, process, fieldsOf(process)));
     findings.push(...checkMisleadingKeys(flow, parts.processes));
   }
   return findings;
+}
+
+function namesOf(process: ProcessDefinition, parts: TypedParts): FlowNames {
+  const { types, isComplete } = variablesOf(process, new PayloadTypes(parts));
+  const read = namesReadIn(process);
+  return { has: (name) => types.has(name) || read.has(name) || ENGINE_NAMES.test(name), isOpen: !isComplete };
 }
 
 /** Refuses `compensate: <id>` if that step has no undo steps, and only calls flows of the package that leave none. */

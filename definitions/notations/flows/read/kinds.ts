@@ -150,10 +150,11 @@ export const path: Kind<Written> = {
 const FEEL_NUMBER = /^-?(?:\d+(?:\.\d+)?|\.\d+)(?:[eE][+-]?\d+)?$/;
 
 const EXPRESSION_SCHEMA = new NamedSchema('expression', {
-  description: 'FEEL, with or without a leading "=". A text is \'"text"\'.',
+  description: 'FEEL, with or without a leading "=".',
   type: ['string', 'number', 'boolean'],
 });
 
+/** The kind of a key that takes nothing but an expression, so that its `=` may be left out. */
 export const expression: Kind<Written> = {
   what: 'a FEEL expression',
   schema: EXPRESSION_SCHEMA,
@@ -164,24 +165,21 @@ export const expression: Kind<Written> = {
     const { written } = value;
     if (written === null) {
       const start = value.isList ? '[' : '{';
-      return value.mustBe(`a FEEL expression; put one that begins with "${start}" in quotes`);
+      return value.mustBe(`a FEEL expression; write this one in quotes, as '=${start}…'`);
     }
     if (value.scalarKind === 'number' && !FEEL_NUMBER.test(written.text)) {
       return value.invalid(
         `${value.what} is ${shown(written.text)}, which is no number of FEEL; write it in decimal digits`,
       );
     }
-    // A short number is hardly a code, and one with a leading zero has a finding of its own.
-    if (value.scalarKind === 'text' && /^(?=.{4})[1-9]\d*(?:\.\d+)?$/.test(written.text)) {
-      const message = `${value.what} is computed as a number, although it is in quotes; write ="${written.text}" for a string, or remove the quotes`;
-      value.warn('SUTRA.FLOWS.NUMBER_QUOTED', message);
-    }
     return checkExpression(value, written) ? written : null;
   },
 };
 
-/** Matches other engines' expressions, `${…}` and `#{…}`, which are never valid FEEL. */
-const OTHER_ENGINE = /^\s*[$#]\{/;
+/** Other engines' expressions, `${…}` and `#{…}`, are never valid FEEL. */
+export function isOfOtherEngine(text: string): boolean {
+  return /^\s*[$#]\{/.test(text);
+}
 
 /** Returns whether the text is a valid FEEL expression, and reports an error if not. */
 export function checkExpression(value: YamlValue, written: Written): boolean {
@@ -190,7 +188,7 @@ export function checkExpression(value: YamlValue, written: Written): boolean {
     value.invalid(`${value.what} is blank; write a FEEL expression`);
     return false;
   }
-  if (OTHER_ENGINE.test(text)) {
+  if (isOfOtherEngine(text)) {
     const message = `${value.what} is ${shown(text.trim())}, the syntax of another engine; write FEEL, as =amount > 100`;
     value.invalid(message);
     return false;

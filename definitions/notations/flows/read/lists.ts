@@ -2,8 +2,8 @@
 import type { Written } from '../../../data/xml/source-text.ts';
 import { either, mapped, shortOrLong } from '../../yaml/kinds.ts';
 import type { Pair } from '../flow.ts';
-import { expressionOrConstant } from './constants.ts';
 import type { Kind } from './kinds.ts';
+import { anyValue } from './values.ts';
 
 /** Creates the reader of a list with at least `least` items. */
 export function list<Value>(kind: Kind<Value>, describe: string, least = 1): Kind<readonly Value[]> {
@@ -73,7 +73,7 @@ export function entriesOf<Value>(
 
 /** `{ name: =expression }`, as input, headers and assignments have it. */
 export function pairs(what: string, key: Kind<Written>): Kind<readonly Pair[]> {
-  return mapped(entriesOf(what, key, expressionOrConstant), (entries) =>
+  return mapped(entriesOf(what, key, anyValue), (entries) =>
     entries.map(([name, value]): Pair => ({ name, value })),
   );
 }

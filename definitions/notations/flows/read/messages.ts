@@ -17,8 +17,9 @@ import {
   type Kind,
 } from './kinds.ts';
 import { entriesOf, list, pairs, shortOr } from './lists.ts';
+import { scalarValue } from './values.ts';
 
-const headers = named('headers', pairs('a mapping of headers to FEEL expressions', headerName));
+const headers = named('headers', pairs('a mapping of headers to values', headerName));
 
 interface AliasSettings {
   readonly expression: Written;
@@ -138,7 +139,7 @@ export const source: Kind<FlowSource> = named(
 export const messageFields = {
   channel: optional(channel, 'The channel.'),
   destination: optional(expression, "Computes the channel's name. Use it instead of `channel`."),
-  body: optional(expression, 'The payload. Default: all visible variables.'),
+  body: optional(scalarValue, 'The payload. Default: all visible variables.'),
   headers: optional(headers, 'Headers of the message.'),
   'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
 } as const;
@@ -166,7 +167,7 @@ export const message: Kind<FlowMessage> = named(
 );
 
 export const replyFields = {
-  body: optional(expression, 'The payload. Default: null.'),
+  body: optional(scalarValue, 'The payload. Default: null.'),
   headers: optional(headers, 'Headers of the answer.'),
   'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
   schema: optional(
@@ -186,11 +187,11 @@ export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
   };
 }
 
-/** Reads a reply: an expression for its body, or a mapping of its fields. */
+/** Reads a reply: its body, or a mapping of its fields. */
 export const reply: Kind<FlowReply> = named(
   'reply',
   shortOr<FlowReply>(
-    mapped(expression, (body) => ({ contentType: null, body, headers: [], isContinued: null })),
+    mapped(scalarValue, (body) => ({ contentType: null, body, headers: [], isContinued: null })),
     mapped(form(replyFields), replyOf),
   ),
 );
@@ -203,7 +204,7 @@ export const renderedReply: Kind<FlowReply | false> = shortOr<FlowReply | false>
 
 export const callFields = {
   input: optional(
-    pairs('a mapping of parameters to FEEL expressions', name),
+    pairs('a mapping of parameters to values', name),
     'The input, by name. Default: all visible variables.',
   ),
   output: optional(variable, 'The variable that takes the answer. Default: none.'),

@@ -19,6 +19,7 @@ import { refuseStrayExits } from './exits.ts';
 import { assignIds } from './ids.ts';
 import { hintFor, placesAround, stepsReader } from './steps.ts';
 import { refuseUnknownTargets } from './undone.ts';
+import { textsIn } from './values.ts';
 import { flowForm } from './vocabulary.ts';
 
 export interface FlowReading {
@@ -63,6 +64,7 @@ function readRoot(file: YamlFile, root: YamlMapping): Flow | null {
     variables: values.variables ?? [],
     starts: starts.length > 0 ? starts : [startById(root)],
     steps,
+    texts: textsIn(file),
   };
   assignIds(flow, file);
   refuseStrayExits(flow, file);

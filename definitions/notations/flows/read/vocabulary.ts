@@ -106,7 +106,7 @@ export const flowForm = {
       'The variables that the flow takes, each with its type, as in `amount: number`. It gets no others. A caller can undo the steps of a flow only if it has this key.',
     ),
     result: optional(
-      pairs('a mapping of names to FEEL expressions', name),
+      pairs('a mapping of names to values', name),
       'The value that the flow returns, as in `{ paymentId: =payment.id }`. It needs `inputs`.',
     ),
     variables: optional(variables, 'Declared variables, by name. They start as null.'),

@@ -26,6 +26,7 @@ import {
 } from './messages.ts';
 import { retry } from './retry.ts';
 import { undoable, undoField } from './try-verb.ts';
+import { scalarValue } from './values.ts';
 import { formVerb, verb } from './verb.ts';
 
 /** A channel, or `registered:` and the name of a function. */
@@ -123,7 +124,7 @@ export const signal = verb({
   verb: 'signal',
   about: 'Sends a signal to every instance that waits for it.',
   value: name,
-  options: { body: optional(expression, 'The payload.'), compensate: undoField },
+  options: { body: optional(scalarValue, 'The payload.'), compensate: undoField },
   build: (base, thrown, options) =>
     undoable({ ...base, verb: 'signal', signal: thrown, body: options.body }, options.compensate),
 });
@@ -176,7 +177,7 @@ export const render = verb({
   value: template,
   options: {
     input: optional(
-      pairs('a mapping of names to FEEL expressions', name),
+      pairs('a mapping of names to values', name),
       'Values that the template sees besides the variables.',
     ),
     output: optional(variable, 'Another variable that takes the text.'),
@@ -198,7 +199,7 @@ export const set = verb({
   verb: 'set',
   about:
     'Writes variables or their properties, one after another, as in `{ total: =net + tax, order.isPriced: true }`.',
-  value: mapped(pairs('a mapping of variables to FEEL expressions', path), (assignments, value) =>
+  value: mapped(pairs('a mapping of variables to values', path), (assignments, value) =>
     assignments.length > 0 ? assignments : value.error('SUTRA.FLOWS.EMPTY', `${value.what} sets nothing`),
   ),
   options: { compensate: undoField },
@@ -217,7 +218,7 @@ const process: Kind<Written> = {
 
 const flowOutput = shortOr<Pick<FlowStep, 'output' | 'resultVariable'>>(
   mapped(variable, (resultVariable) => ({ output: [], resultVariable })),
-  mapped(pairs('a mapping of variables to FEEL expressions', name), (output) => ({ output })),
+  mapped(pairs('a mapping of variables to values', name), (output) => ({ output })),
 );
 
 export const flow = verb({
@@ -226,7 +227,7 @@ export const flow = verb({
   value: process,
   options: {
     input: optional(
-      pairs('a mapping of variables to FEEL expressions', name),
+      pairs('a mapping of variables to values', name),
       'The variables of the called process. Without it, a flow that declares `inputs` gets none, and any other gets all visible variables.',
     ),
     output: optional(

@@ -199,11 +199,11 @@ table(
     ],
     [
       '- set: { a: ▮[b] }',
-      ['FLOWS.VALUE_INVALID', 'a of set must be a FEEL expression; put one that begins with "[" in quotes.'],
+      ['FLOWS.VALUE_INVALID', "a of set must be a FEEL expression; write this one in quotes, as '=[…'."],
     ],
     [
       '- set: { a: ▮{b: c} }',
-      ['FLOWS.VALUE_INVALID', 'a of set must be a FEEL expression; put one that begins with "{" in quotes.'],
+      ['FLOWS.VALUE_INVALID', "a of set must be a FEEL expression; write this one in quotes, as '={…'."],
     ],
     [
       '- set: { ▮a: }',
@@ -217,7 +217,10 @@ table(
       '- set: { a: ▮~ }',
       ['FLOWS.VALUE_INVALID', 'a of set is empty; write a FEEL expression, for null: =null.'],
     ],
-    ['- set: { a: ▮" " }', ['FLOWS.VALUE_INVALID', 'a of set is blank; write a FEEL expression.']],
+    [
+      '- wait: { condition: ▮" " }',
+      ['FLOWS.VALUE_INVALID', 'condition of wait is blank; write a FEEL expression.'],
+    ],
     [
       '- set: { a: ▮0x1F, b: ▮.inf, c: ▮+5, d: ▮.nan }',
       ['FLOWS.VALUE_INVALID', 'a of set is "0x1F", which is no number of FEEL; write it in decimal digits.'],

@@ -30,7 +30,7 @@ table(
     ],
     [
       '- call: a\n  input: ▮=b\n  output: ▮1x\n  timeout: ▮5\n  headers: { ▮"a b": =1 }',
-      ['FLOWS.VALUE_INVALID', 'input of call must be a mapping of parameters to FEEL expressions.'],
+      ['FLOWS.VALUE_INVALID', 'input of call must be a mapping of parameters to values.'],
       [
         'FLOWS.VALUE_INVALID',
         'output of call: "1x" is no variable name: letters, digits and _, at most 255, no digit first.',
@@ -167,7 +167,7 @@ table(
       '- flow: a\n  output: ▮[b]',
       [
         'FLOWS.VALUE_INVALID',
-        'output of flow must be the name of a variable, or a mapping of variables to FEEL expressions.',
+        'output of flow must be the name of a variable, or a mapping of variables to values.',
       ],
     ],
     ['- set: ▮{}', ['FLOWS.EMPTY', 'set sets nothing.']],
@@ -177,7 +177,7 @@ table(
       ['FLOWS.VALUE_INVALID', 'a key of set is "b c"; write a variable or a dotted path, as order.total.'],
       ['FLOWS.VALUE_INVALID', 'c of set is empty; write a FEEL expression, for null: =null.'],
     ],
-    ['- set: ▮a', ['FLOWS.VALUE_INVALID', 'set must be a mapping of variables to FEEL expressions.']],
+    ['- set: ▮a', ['FLOWS.VALUE_INVALID', 'set must be a mapping of variables to values.']],
     ['- end: ▮5', ['FLOWS.VALUE_INVALID', 'name of end must be text: put it in quotes.']],
     [
       '- end: ▮a\n  name: b',
@@ -192,7 +192,7 @@ table(
       ['FLOWS.KEY_MISSING', 'send of end needs one of the keys channel, destination.'],
       [
         'FLOWS.VALUE_INVALID',
-        'reply of end must be a FEEL expression, or a mapping of body, headers, content-type, schema, continue.',
+        'reply of end must be a text, a number, or an expression after =, or a mapping of body, headers, content-type, schema, continue.',
       ],
     ],
     [
@@ -332,7 +332,7 @@ table(
       '- choose: [ { when: ▮{a: 1}, steps: [] } ]',
       [
         'FLOWS.VALUE_INVALID',
-        'when of case 1 of choose must be a FEEL expression; put one that begins with "{" in quotes.',
+        "when of case 1 of choose must be a FEEL expression; write this one in quotes, as '={…'.",
       ],
     ],
     [
@@ -427,7 +427,7 @@ table(
       '- for-each: x\n  in: ▮[1, 2]\n  collect: ▮b\n  steps: [ end ]',
       [
         'FLOWS.VALUE_INVALID',
-        'in of for-each must be a FEEL expression; put one that begins with "[" in quotes.',
+        "in of for-each must be a FEEL expression; write this one in quotes, as '=[…'.",
       ],
       ['FLOWS.VALUE_INVALID', 'collect of for-each must be a mapping of lists to variables.'],
     ],

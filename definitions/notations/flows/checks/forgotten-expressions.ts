@@ -1,0 +1,67 @@
+/** Refuses a text in a flow's values that could be an expression without its `=`. */
+import type { Finding } from '../../../../base/engine-error.ts';
+import { shown } from '../../../data/xml/shown.ts';
+import { stringLiteral, type Written } from '../../../data/xml/source-text.ts';
+import { compileExpression, isFeel } from '../../../feel.ts';
+import { childExpressions, type Expression } from '../../../feel/ast.ts';
+import { isVariableName } from '../../bpmn/q-values.ts';
+import type { FlowCode } from '../codes.ts';
+import type { Flow } from '../flow.ts';
+
+export const EQUALS_MISSING: FlowCode = 'SUTRA.FLOWS.EQUALS_MISSING';
+
+export interface FlowNames {
+  readonly has: (name: string) => boolean;
+  /** The flow may be given variables of any other name. */
+  readonly isOpen: boolean;
+}
+
+/** Prose has none of these. */
+const CODE: ReadonlySet<Expression['kind']> = new Set([
+  'string',
+  'at',
+  'path',
+  'filter',
+  'invocation',
+  'list',
+  'context',
+] as const);
+
+const CONSTANTS: ReadonlySet<Expression['kind']> = new Set(['number', 'boolean', 'null'] as const);
+
+/** Matches a date, or a word such as `eu-west-1` or `text/csv`, which FEEL would read as arithmetic. */
+const COMPOUND = /^[\p{L}\p{N}_.]+(?:[-/][\p{L}\p{N}_.]+)+$/u;
+
+/** The place of a finding is that of the missing `=`. */
+export function checkTexts({ texts = [] }: Flow, names: FlowNames): readonly Finding[] {
+  return texts.flatMap((text) => {
+    const reason = reasonToDoubt(text.text.trim(), names);
+    return reason === null ? [] : [refusalOf(text, reason)];
+  });
+}
+
+function reasonToDoubt(text: string, { has, isOpen }: FlowNames): string | null {
+  if (!isFeel(text)) return null;
+  const { tree, names } = compileExpression(text);
+  if (CONSTANTS.has(tree.kind)) return null;
+  const isCompound = COMPOUND.test(text);
+  if (hasCode(tree) || (names.length === 0 && !isCompound)) return 'it reads like FEEL';
+  const known = isCompound && !names.every(has) ? undefined : names.find(has);
+  if (known !== undefined) return `the flow has the variable ${shown(known)}`;
+  const mayBeGiven = isOpen && !isCompound && names.every(isVariableName);
+  return mayBeGiven ? `the flow may be given a variable ${shown(names[0] ?? text)}` : null;
+}
+
+function hasCode(node: Expression): boolean {
+  return CODE.has(node.kind) || childExpressions(node).some(hasCode);
+}
+
+function refusalOf(written: Written, reason: string): Finding {
+  const { text } = written;
+  const edits =
+    text.length > 60 || text.includes('\n')
+      ? 'begin an expression with =, and write a text as ="…"'
+      : `write =${text} for the expression, or =${stringLiteral(written).text} for the text`;
+  const message = `${shown(text)} could be an expression without its =, because ${reason}; ${edits}.`;
+  return { code: EQUALS_MISSING, severity: 'error', message, place: written.inside(0) };
+}
