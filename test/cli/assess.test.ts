@@ -103,7 +103,6 @@ describe('an assessment', () => {
 
   test('names only the settings that are needed', () => {
     assert.deepEqual(Object.keys(assessment.settings.package), [
-      'edition',
       'unbound-tasks',
       'code-channel',
       'scripts',
@@ -111,8 +110,8 @@ describe('an assessment', () => {
       'listeners',
     ]);
     assert.deepEqual(of({ 'a.bpmn': file(scriptTask('groovy', 'execution.setVariable("a", b)')) }).settings, {
-      package: { edition: 5 },
-      engine: { 'sutra.compat.edition': 5 },
+      package: {},
+      engine: {},
     });
     assert.equal(
       of({ 'a.bpmn': file(scriptTask('groovy', 'new A().b()')) }).settings.engine[

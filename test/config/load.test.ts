@@ -136,7 +136,6 @@ describe('settings from their sources', () => {
         translatesScripts: false,
         translatesConnectors: false,
         codeTopic: null,
-        edition: null,
       },
     });
     assert.deepEqual(

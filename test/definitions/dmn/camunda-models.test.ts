@@ -169,9 +169,4 @@ describe('the standard reading', () => {
     assert.deepEqual(decisionOf(8, inside).evaluate(() => 2, new TurnBudget(0)).value, []);
     assert.equal(called(8, inside, { a: 2 }), null);
   });
-
-  it('holds for a package of the first edition', () => {
-    const files = [{ path: 'rules/a.dmn', content: new TextEncoder().encode(camundaDmn(8, open)) }];
-    assert.equal(errorsOf(compileDecisions(files, 1).findings).length, 1);
-  });
 });

@@ -127,12 +127,6 @@ describe('the order of execution listeners', () => {
     assert.equal(messagesOf(task), '');
   });
 
-  test('has it after them in edition 3, with a warning', () => {
-    const task = external('n', log('end', 'b') + io(input('a', 'x') + output('b', '${a}${got}')));
-    assert.equal(started(task, { log: '' }, { edition: 3 }).answer('n', { got: 'y' }).variables.log, 'xy');
-    assert.match(messagesOf(task, { edition: 3 }), /runs after the output parameters/);
-  });
-
   test('has those of a call around its mappings', () => {
     const mappings =
       '<camunda:in variables="all"/><camunda:in source="log" target="b"/><camunda:out source="b" target="c"/>';
@@ -155,14 +149,11 @@ describe('the order of execution listeners', () => {
     assert.deepEqual([logOf(model), logOf(model, { log: '-' })], ['gya', '-gb']);
   });
 
-  test('is as before in a package that release 0.2.0 stored, with a warning', () => {
+  test('runs on a flow whose target comes first in the file and has a start listener', () => {
     const model =
       node('task', '') +
       element('task', 'a', '', noting('start')) +
       flowTo('a', listener('take', 'class="a.B"'));
-    const options = { ...UNBOUND, edition: 2 };
-    assert.equal(started(model, {}, options).status, 'completed');
-    assert.match(messagesOf(model, options), /listeners of this flow do not run/);
     assert.deepEqual(started(model, {}, UNBOUND).active, ['g.take.1']);
   });
 

@@ -102,9 +102,8 @@ describe('decisionResult', () => {
     }
   });
 
-  test('is refused with a typed accessor, and in an earlier edition', () => {
+  test('is refused with a typed accessor', () => {
     assert.match(errors(task('one', '${decisionResult.getSingleEntryTyped()}'), { decisions }), /Typed/);
-    assert.match(errors(task('one', '${decisionResult}'), { decisions, edition: 2 }), /does not exist/);
   });
 });
 
@@ -140,11 +139,10 @@ describe('input parameters of an event', () => {
     assert.deepEqual(instance.deliver('n', { sum: 3 }).variables, { businessKey: 'k', sum: 3, last: 'one' });
   });
 
-  test('are left out if nothing reads them, but not in an earlier edition', () => {
+  test('are left out if nothing reads them', () => {
     const event = waiting(input('note', 'x'), 'PT1H');
     assert.match(compileVendor(file(event)).findings[0].message, /not set/);
     assert.deepEqual(started(event).fire('n').variables, {});
-    assert.match(errors(event, { edition: 2 }), /input mappings/);
   });
 
   test('are refused where a sub-process would change the event', () => {

@@ -18,11 +18,11 @@ const expression = (text, more = '') => node('serviceTask', `camunda:expression=
 
 describe('as in Camunda 7', () => {
   test('a script without a language is JUEL', () => {
-    const resultOf = (text, options) =>
-      started(scriptTask(null, text, 'camunda:resultVariable="r"'), { a: 4 }, options).variables.r;
+    const resultOf = (text) =>
+      started(scriptTask(null, text, 'camunda:resultVariable="r"'), { a: 4 }).variables.r;
     assert.deepEqual(
-      [resultOf('${a + 1}'), resultOf('a'), resultOf('=a'), resultOf('a', { edition: 2 })],
-      [5, 'a', 4, 4],
+      [resultOf('${a + 1}'), resultOf('a'), resultOf('=a')],
+      [5, 'a', 4],
     );
   });
 

@@ -229,17 +229,15 @@ describe('a call of Camunda 7', () => {
     const map = (direction, source, target) =>
       `<camunda:${direction} source="${source}" target="${target}"/>`;
     const [allIn, allOut] = ['in', 'out'].map((direction) => `<camunda:${direction} variables="all"/>`);
-    const resultOf = (mappings, options) =>
+    const resultOf = (mappings) =>
       instanceOf(
         vendorFile(node('callActivity', 'calledElement="q"', mappings.join(''))).replace(
           '</bpmn:process>',
           `$&${called}`,
         ),
-        options,
       ).start({ variables: { a: 1, b: 2 } }).variables;
     const roundTrip = [allIn, map('in', 'a', 'c'), map('out', 'c', 'c')];
     assert.deepEqual(resultOf(roundTrip), { a: 1, b: 2, c: 1 });
-    assert.deepEqual(resultOf(roundTrip, { edition: 2 }), { a: 1, b: 2 });
     assert.deepEqual(resultOf([allIn, map('in', 'a', 'b'), map('in', 'b', 'a'), allOut]), { a: 2, b: 1 });
     assert.deepEqual(resultOf([map('in', 'a', 'b'), map('in', 'a', 'c'), allIn, allOut]), {
       a: 1,

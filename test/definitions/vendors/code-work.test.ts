@@ -79,22 +79,15 @@ describe('the task for code tells its worker', () => {
     });
     assert.deepEqual(args[1], { text: 'n + 1', value: 2 });
   });
-
-  test('nothing in a deployment of an earlier release', () => {
-    assert.deepEqual(started(bean('${a.b()}'), {}, { ...UNBOUND, edition: 2 }).sends[0].headers, {});
-  });
 });
 
 test('the result variable is what the worker names so, or else its whole answer', () => {
-  const after = (answer, options = {}) =>
-    started(bean('${stock.has()}', 'camunda:resultVariable="ok"'), {}, { ...UNBOUND, ...options }).answer(
-      'n',
-      answer,
+  const after = (answer) =>
+    started(bean('${stock.has()}', 'camunda:resultVariable="ok"'), {}, UNBOUND).answer('n', answer,
     ).variables;
   assert.deepEqual(after({ ok: true, more: 1 }), { ok: true, more: 1 });
   assert.deepEqual(after(false), { ok: false });
   assert.deepEqual(after({ id: 1 }), { ok: { id: 1 } });
-  assert.deepEqual(after({ ok: true }, { edition: 2 }), { ok: { ok: true } });
 });
 
 describe('a value that only code can compute', () => {
@@ -171,7 +164,6 @@ describe('an option drops only the listeners that cannot run', () => {
       const instance = started(task, {}, options);
       assert.deepEqual([instance.variables, instance.active, dropped(options)], [{ stage: 1 }, ['n'], 2]);
     }
-    assert.deepEqual(started(task, {}, { listeners: 'ignore', edition: 2 }).variables, {});
   });
 
   test('and with ignore-unsupported those that a worker runs', () => {

@@ -80,9 +80,9 @@ describe('a reference to an error that the file does not have', () => {
     assert.deepEqual(codesFound(zeebeFile(thrown('bad'))), ['SUTRA.BPMN.REFERENCE_DANGLING']);
     const ours = vendorFile(thrown('bad')).replace(
       'targetNamespace',
-      'xmlns:q="urn:sutra:q:1.0" targetNamespace',
+      'xmlns:q="urn:sutra:q:1.0" q:dialect="sutra" targetNamespace',
     );
-    assert.deepEqual(codesFound(ours), ['SUTRA.DIALECT.EARLIER_EDITION', 'SUTRA.BPMN.REFERENCE_DANGLING']);
+    assert.deepEqual(codesFound(ours), ['SUTRA.BPMN.REFERENCE_DANGLING']);
   });
 
   test('is not taken for a code where a signal or a message is meant', () => {

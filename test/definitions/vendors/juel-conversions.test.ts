@@ -101,33 +101,13 @@ describe('JUEL that has no result fails in a file of Camunda, without naming the
   }
 });
 
-describe('a package that release 0.1.0 stored', () => {
-  it('still joins strings with +, and reads the stored fields of an Object', () => {
-    assert.equal(run(feelOf('${word + word}', { edition: 1 }), 'standard'), 'secretsecret');
+describe('a file with standard FEEL', () => {
+  it('joins strings with +, and reads the stored fields of an Object', () => {
+    assert.equal(run(feelOf('${word + word}'), 'standard'), 'secretsecret');
     assert.equal(
       run('items.value + items.valueInfo.objectTypeName', 'standard'),
       '["a","b"]java.util.ArrayList',
     );
-  });
-
-  it('has no translation for an expression that had none', () => {
-    for (const juel of [
-      "${a > '5'}",
-      "${'5' + 1}",
-      '${a * null}',
-      "${5 == '5'}",
-      "${'x' && a}",
-      "${a['0']}",
-    ]) {
-      assert.equal(translateJuel(juel, { edition: 1 }).kind, 'refused', juel);
-    }
-  });
-
-  it('still loads an expression that is too long with the conversions', () => {
-    const juel = `\${n > 1${' && n > 1'.repeat(220)}}`;
-    assert.equal(translateJuel(juel).kind, 'refused');
-    assert.equal(run(feelOf(juel, { edition: 1 }), 'standard'), true);
-    assert.equal(translateJuel(`\${a${' && a'.repeat(400)}}`, { edition: 1 }).kind, 'feel');
   });
 });
 

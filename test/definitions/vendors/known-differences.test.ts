@@ -46,10 +46,12 @@ describe('a condition that cannot be decided', () => {
     assert.equal(of("${execution.getVariable('a') != null and a > 1}"), 'no');
   });
 
-  test('stays false in a package of the first edition, and in a file of no vendor', () => {
-    assert.equal(outcome(zeebeFile(choice('=amount > 100')), {}, { edition: 1 }), 'no');
-    assert.equal(outcome(vendorFile(choice('${amount > 100}')), {}, { edition: 1 }), 'no');
-    assert.equal(outcome(zeebeFile(choice('amount > 100')).replace(/xmlns:zeebe="[^"]*"/, '')), 'no');
+  test('is false in a file of jBPM, unless its package is strict, and fails in a file of no vendor', () => {
+    const marked = (mark) => zeebeFile(choice('amount > 100')).replace(/xmlns:zeebe="[^"]*"/, mark);
+    const jbpm = marked('xmlns:drools="http://www.jboss.org/drools"');
+    assert.equal(outcome(jbpm), 'no');
+    assert.equal(outcome(jbpm, {}, { stopsAtNullConditions: true }), 'SUTRA.CORE.CONDITION_NOT_BOOLEAN');
+    assert.equal(outcome(marked('')), 'SUTRA.CORE.CONDITION_NOT_BOOLEAN');
   });
 });
 
@@ -97,17 +99,15 @@ describe('a known difference', () => {
       .map(({ place }) => file.split('\n')[(place.line ?? 0) - 1]?.slice((place.column ?? 0) - 1) ?? '');
 
   for (const [at, file] of Object.entries(cases)) {
-    test(`is reported at ${at} in a new deployment`, () => {
+    test(`is reported at ${at}`, () => {
       assert.deepEqual(
         warnedAt(file).map((text) => text.slice(0, at.length)),
         [at],
       );
-      assert.deepEqual(warnedAt(file, { edition: 1 }), []);
     });
   }
 
-  test('is reported for a business key that a call copies back, until calls are instances', () => {
-    assert.match(warnedAt(call('${orderId}'), { edition: 2 }).join(), /^businessKey=/);
+  test('is not reported for the business key of a call, which stays in the called instance', () => {
     assert.deepEqual(warnedAt(call('${orderId}')), []);
   });
 
@@ -152,7 +152,6 @@ describe('JUEL outside of conditions', () => {
     }
     assert.deepEqual(valueOf(list, { a: true, b: null }), [true, null]);
     assert.equal(valueOf("${execution.getVariable('b')}"), null);
-    assert.equal(valueOf('${b}', {}, { edition: 1 }), null);
   });
 
   test('leaves a conditional event waiting until its variables exist', () => {
@@ -185,9 +184,6 @@ describe('JUEL outside of conditions', () => {
 test('a correlation key without = is a variable, as in the early versions of Zeebe', () => {
   const message =
     '<bpmn:message id="m" name="paid"><bpmn:extensionElements><zeebe:subscription correlationKey="orderId"/></bpmn:extensionElements></bpmn:message>';
-  const keyIn = (edition) =>
-    instanceOf(zeebeFile(node('receiveTask', 'messageRef="m"'), message), { edition }).start({
-      variables: { orderId: 'o-1' },
-    }).snapshot.aliases[0].value;
-  assert.deepEqual([keyIn(2), keyIn(1)], ['o-1', 'orderId']);
+  const waiting = instanceOf(zeebeFile(node('receiveTask', 'messageRef="m"'), message));
+  assert.equal(waiting.start({ variables: { orderId: 'o-1' } }).snapshot.aliases[0].value, 'o-1');
 });

@@ -106,10 +106,7 @@ function compile(kind, settings, { dialect = 'sutra', namespace, hasZeebe }) {
     <signal id="signal" name="signal"/>${kind === 'message' ? element : ''}
     <process id="p" isExecutable="true"><extensionElements>${hasZeebe ? '<zeebe:properties/>' : ''}</extensionElements><startEvent id="s"/>
     ${(AROUND[kind] ?? '$').replace('$', () => element)}<sequenceFlow id="f" sourceRef="s" targetRef="n"/></process></definitions>`;
-  const { processes, findings } = compileBpmn(file(text, 'p.bpmn'), {
-    edition: 5,
-    decisions: new AnyDecision(),
-  });
+  const { processes, findings } = compileBpmn(file(text, 'p.bpmn'), { decisions: new AnyDecision() });
   const ignored = findings.filter(({ code }) => code === 'SUTRA.DIALECT.SETTING_IGNORED');
   assert.ok(ignored.every(({ isAdvice, place }) => isAdvice && place.elementId === 'n'));
   return {

@@ -9,34 +9,31 @@ const MARKS = {
   jbpm: 'xmlns:drools="http://www.jboss.org/drools"',
 };
 
-/** One rule of each group that editions and engines turn on together. */
-const SAMPLE = ['joinsCountTokens', 'hasExecutionNames', 'mapsAllOrNothing', 'hasStrictConditions'];
+/** One rule of each group that engines turn on together. */
+const SAMPLE = ['joinsCountTokens', 'hasExecutionNames', 'mapsAllOrNothing', 'hasStrictConditions', 'stopsAtNullConditions'];
 
-function rulesOfFile(marks, edition) {
+function rulesOfFile(marks) {
   const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t" ${marks.map((name) => MARKS[name]).join(' ')}>
     <process id="p" isExecutable="true"><startEvent id="s"/></process></definitions>`;
-  return compileBpmn({ path: 'bpmn/p.bpmn', content: Buffer.from(text) }, { edition }).processes[0].rules;
+  return compileBpmn({ path: 'bpmn/p.bpmn', content: Buffer.from(text) }).processes[0].rules;
 }
 
-for (const [marks, edition, expected] of [
-  [[], 4, []],
-  [['jbpm'], 4, []],
-  [['camunda7'], 1, ['hasExecutionNames']],
-  [['camunda7'], 3, ['hasExecutionNames', 'hasStrictConditions']],
-  [['camunda7'], 3.5, ['joinsCountTokens', 'hasExecutionNames', 'hasStrictConditions']],
-  [['camunda7', 'jbpm'], 4, ['hasExecutionNames', 'hasStrictConditions']],
-  [['flowable'], 4, ['hasExecutionNames', 'hasStrictConditions']],
-  [['camunda8'], 1, []],
-  [['camunda8'], 2, ['mapsAllOrNothing', 'hasStrictConditions']],
+for (const [marks, expected] of [
+  [[], ['stopsAtNullConditions']],
+  [['jbpm'], []],
+  [['camunda7'], ['joinsCountTokens', 'hasExecutionNames', 'hasStrictConditions']],
+  [['camunda7', 'jbpm'], ['hasExecutionNames', 'hasStrictConditions']],
+  [['flowable'], ['hasExecutionNames', 'hasStrictConditions']],
+  [['camunda8'], ['mapsAllOrNothing', 'hasStrictConditions']],
 ])
-  test(`a file with the marks of ${marks.join(' and ') || 'no engine'} has its rules of edition ${edition}`, () => {
-    const rules = rulesOfFile(marks, edition);
+  test(`a file with the marks of ${marks.join(' and ') || 'no engine'} has its rules`, () => {
+    const rules = rulesOfFile(marks);
     assert.deepEqual(
       SAMPLE.filter((name) => rules[name]),
       expected,
     );
   });
 
-test('processes of one dialect and edition share their record', () => {
-  assert.equal(rulesOfFile(['camunda7'], 4), rulesOfFile(['camunda7'], 4));
+test('processes of one dialect share their record', () => {
+  assert.equal(rulesOfFile(['camunda7']), rulesOfFile(['camunda7']));
 });

@@ -161,24 +161,19 @@ if (pathOf('groovy') !== '') {
   });
 }
 
-for (const [language, script, now, before] of [
-  ['groovy', 's.size()', 3, null],
-  ['groovy', 'blank.empty', true, 'SUTRA.CORE.EXPRESSION_FAILED'],
-  ['groovy', '"v" + 1.0', 'v1.0', 'v1'],
-  ['groovy', '2 / 3 == 0.6666666667', true, false],
-  ['groovy', 'if (yes) { def n = 2 }\nn', 7, 2],
-  ['javascript', 'let k = 1; if (s) { let k = 2; } k', 1, 2],
-  ['javascript', '0.1 + 0.2 > 0.3', true, false],
-  ['juel', '${none.isEmpty()}', 'SUTRA.CORE.EXPRESSION_FAILED', true],
+for (const [language, script, result] of [
+  ['groovy', 's.size()', 3],
+  ['groovy', 'blank.empty', true],
+  ['groovy', '"v" + 1.0', 'v1.0'],
+  ['groovy', '2 / 3 == 0.6666666667', true],
+  ['groovy', 'if (yes) { def n = 2 }\nn', 7],
+  ['javascript', 'let k = 1; if (s) { let k = 2; } k', 1],
+  ['javascript', '0.1 + 0.2 > 0.3', true],
+  ['juel', '${none.isEmpty()}', 'SUTRA.CORE.EXPRESSION_FAILED'],
 ]) {
-  test(`${JSON.stringify(script)} has the result of ${language}, and keeps its old one in edition 3`, () => {
-    const results = [3.5, 3].map((edition) => {
-      const instance = started(scriptTask(language, script, 'camunda:resultVariable="r"'), SCALARS, {
-        edition,
-      });
-      return instance.failureCode ?? instance.variables.r;
-    });
-    assert.deepEqual(results, [now, before]);
+  test(`${JSON.stringify(script)} has the result of ${language}`, () => {
+    const instance = started(scriptTask(language, script, 'camunda:resultVariable="r"'), SCALARS);
+    assert.deepEqual(instance.failureCode ?? instance.variables.r, result);
   });
 }
 

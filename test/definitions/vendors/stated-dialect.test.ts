@@ -40,22 +40,17 @@ for (const [dialect, mark] of Object.entries(MARKS))
   describe(`a file with q: and the mark of ${dialect}`, () => {
     const both = `${mark} ${Q}`;
 
-    test('is refused under edition 5, and gets advice and our rules before', () => {
-      assert.deepEqual(findingsOf(model(both), { edition: 5 }), [['SUTRA.DIALECT.UNSTATED', 'error']]);
-      for (const edition of [undefined, 4]) {
-        assert.deepEqual(findingsOf(model(both), { edition }), [['SUTRA.DIALECT.EARLIER_EDITION', 'advice']]);
-        assert.deepEqual(processOf(both, { edition }), processOf(Q, { edition }));
-      }
+    test('is refused if it states no dialect', () => {
+      assert.deepEqual(findingsOf(model(both), {}), [['SUTRA.DIALECT.UNSTATED', 'error']]);
     });
 
-    for (const edition of [4, 5])
-      test(`runs under edition ${edition} as without q: or without the mark, whichever it states`, () => {
-        const [theirs, ours] = [processOf(mark, { edition }), processOf(Q, { edition })];
-        assert.deepEqual(processOf(both, { edition, dialect }), theirs);
-        assert.deepEqual(processOf(`${both} q:dialect="${dialect}"`, { edition, dialect: 'sutra' }), theirs);
-        assert.deepEqual(processOf(both, { edition, dialect: 'sutra' }), ours);
-        assert.deepEqual(processOf(`${both} q:dialect="sutra"`, { edition, dialect }), ours);
-        assert.deepEqual(processOf(Q, { edition, dialect }), ours);
+      test('runs as without q: or without the mark, whichever it states', () => {
+        const [theirs, ours] = [processOf(mark), processOf(Q)];
+        assert.deepEqual(processOf(both, { dialect }), theirs);
+        assert.deepEqual(processOf(`${both} q:dialect="${dialect}"`, { dialect: 'sutra' }), theirs);
+        assert.deepEqual(processOf(both, { dialect: 'sutra' }), ours);
+        assert.deepEqual(processOf(`${both} q:dialect="sutra"`, { dialect }), ours);
+        assert.deepEqual(processOf(Q, { dialect }), ours);
         if (dialect !== 'jbpm') assert.notDeepEqual(theirs, ours);
       });
   });
@@ -69,18 +64,13 @@ test('a dialect that is unknown, or not that of the marks, is refused', () => {
 
 test('a converted flow keeps our dialect when a modeler adds its marks', () => {
   const { text } = flowToBpmn({ path: 'p.yaml', content: Buffer.from('steps: [{ set: { a: 1 } }]') });
-  const { model: compiled, findings } = compile(text.replace('xmlns:q=', `${MARKS.camunda7} xmlns:q=`), {
-    edition: 5,
-  });
+  const { model: compiled, findings } = compile(text.replace('xmlns:q=', `${MARKS.camunda7} xmlns:q=`), {});
   assert.deepEqual([findings, compiled.processes.get('p').rules.runsDepthFirst], [[], false]);
 });
 
-test("an upload takes its API's dialect under edition 5", async () => {
+test("an upload takes its API's dialect", async () => {
   const files = [{ fileName: 'a.bpmn', content: Buffer.from(model(`${MARKS.camunda7} ${Q}`)) }];
-  const hasCamunda7Rules = async (edition) => {
-    const request = { files, tenant: 't', deploymentName: null, dialect: 'camunda7' };
-    const upload = await packageOfFiles(request, { edition }, []);
-    return upload.model.processes.get('p').rules.runsDepthFirst;
-  };
-  assert.deepEqual([await hasCamunda7Rules(4), await hasCamunda7Rules(5)], [false, true]);
+  const request = { files, tenant: 't', deploymentName: null, dialect: 'camunda7' };
+  const upload = await packageOfFiles(request, {}, { seenIds: [], models: [], uploads: new Map() });
+  assert.equal(upload.model.processes.get('p').rules.runsDepthFirst, true);
 });

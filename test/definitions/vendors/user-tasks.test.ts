@@ -127,11 +127,6 @@ describe('a setting of a user task', () => {
     }
   });
 
-  test('fails nothing in a package that release 0.1.0 stored', () => {
-    const instance = instanceOf(assignment('assignee="=teams" candidateGroups="=team"'), { edition: 1 });
-    assert.deepEqual(factsOf(instance), { candidateGroups: ['sales'] });
-  });
-
   test('is left out with a warning if it calls Java', () => {
     const text = vendorFile(node('userTask', 'camunda:assignee="${ldap.bossOf(team)}" camunda:priority="3"'));
     const [warning, ...others] = compileVendor(text).findings;

@@ -212,15 +212,10 @@ describe('an extension that is not executed', () => {
     ],
   ] as const;
   for (const [name, inside, value, harmless] of rows) {
-    test(`${name} is refused, unless it is "${harmless}" or an earlier release stored it`, () => {
+    test(`${name} is refused, unless it is "${harmless}"`, () => {
       const file = vendorFile(inside(`${name}="${value}"`));
       assertRefused(file, name, new RegExp(name.replace(/.*:/, '')));
       assert.deepEqual(codesOf(vendorFile(inside(`${name}="${harmless}"`))), []);
-      const stored = compileVendor(file, { edition: 1 });
-      assert.deepEqual(
-        [stored.processes.length, [...new Set(stored.findings.map(({ code }) => code))]],
-        [1, ['SUTRA.DIALECT.EARLIER_EDITION']],
-      );
     });
   }
 

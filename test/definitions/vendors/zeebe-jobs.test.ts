@@ -23,7 +23,6 @@ describe('a job of Camunda 8', () => {
       node('serviceTask', 'camunda:class="a.B"', '<zeebe:taskDefinition type="a"/>', loop),
     );
     assert.deepEqual(instanceOf(file).start().sends[0]?.body, { loopCounter: 1 });
-    assert.equal(compileVendor(file, { edition: 1 }).processes[0]?.isCamunda7, true);
   });
 
   test('has the retries of the model', () => {

@@ -29,7 +29,7 @@ const ORDER_OF_SEVEN = seven(
 );
 
 async function startEngine(test) {
-  const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', SUTRA_COMPAT_EDITION: '5' };
+  const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
   const engine = await startSecured({ database: await anyDatabase()[0].open(), env });
   test.after(() => engine.stop());
   return engine;

@@ -74,7 +74,7 @@ const realmFor = (engineUrl) => ({
 /** With `effect: once`, a lock that is lost while a token changes would be an incident. */
 const place = { tenant: 'acme', module: 'jobs' };
 const jobs = {
-  'package.yaml': JSON.stringify({ edition: 5, labels: { ...place, version: '1' } }),
+  'package.yaml': JSON.stringify({ labels: { ...place, version: '1' } }),
   'channels.yaml': JSON.stringify({
     channels: ['poll', 'stream', 'python', 'command', 'charge'].map((name) => ({
       name,

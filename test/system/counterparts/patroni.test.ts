@@ -11,7 +11,7 @@ import { WORKER_KINDS } from '../fault/worker-kinds.ts';
 import { hasPatroni, OwnPatroni } from './own-patroni.ts';
 
 const FILES = {
-  'package.yaml': `edition: 5\nlabels: { tenant: default, module: default, version: '1.0.0' }`,
+  'package.yaml': `labels: { tenant: default, module: default, version: '1.0.0' }`,
   'channels.yaml': `channels:
   - { name: charge, transport: pull, task: { effect: once } }
   - { name: mail, transport: pull }`,

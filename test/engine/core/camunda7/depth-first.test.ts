@@ -1,4 +1,4 @@
-/** Camunda 7's rules of execution, where they meet what no recorded trace has: slow workers, operators and editions. */
+/** Camunda 7's rules of execution, where they meet what no recorded trace has: slow workers and operators. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import {
@@ -27,10 +27,6 @@ const boundary = (on, definition, attributes = '') =>
   user('caught') +
   chain('b', 'caught');
 const run = (inside, variables = {}, options = {}) => started(inside, variables, { ...UNBOUND, ...options });
-const keptAt = (inside) =>
-  compileVendor(file(inside), { ...UNBOUND, edition: 3 })
-    .findings.filter((finding) => finding.code.endsWith('EARLIER_EDITION'))
-    .map(({ place }) => place.elementId);
 
 const ROOTS = '<bpmn:error id="bad" errorCode="BAD"/><bpmn:signal id="g" name="stop"/>';
 const ERROR = '<bpmn:errorEventDefinition errorRef="bad" camunda:errorCodeVariable="why"/>';
@@ -64,13 +60,6 @@ describe('code that a worker runs', () => {
     assert.deepEqual(run(fork('x', 'y') + code('x', mark) + code('y', mark)).waits, ['call:x', 'call:y']);
     assert.deepEqual(run(code('n', '', loop(mark)), { items: [1, 2] }).waits, ['call:n', 'call:n']);
     assert.deepEqual(run(fork('x', 'y') + code('x', mark) + code('y')).waits, ['call:y']);
-  });
-
-  test('is handed out together in edition 3, which says so, and in a file of Flowable', () => {
-    assert.deepEqual(run(branches, {}, { edition: 3 }).waits, ['call:x', 'call:y']);
-    assert.equal(keptAt(branches).length, 1);
-    const flowable = file(branches).replace('http://camunda.org/schema/1.0/bpmn', 'http://flowable.org/bpmn');
-    assert.deepEqual(instanceOf(flowable, UNBOUND).start().waits, ['call:x', 'call:y']);
   });
 
   test('makes results that arrive meanwhile wait, each with its own variables', () => {
@@ -184,19 +173,13 @@ test('a sequential loop reads its collection again for each run', () => {
   assert.equal(instance.answer('n').status, 'completed');
 });
 
-test('a loop marker repeats nothing, except in edition 3', () => {
+test('a loop marker repeats nothing', () => {
   const task = code('n', '', '<bpmn:standardLoopCharacteristics loopMaximum="2"/>');
-  assert.deepEqual(
-    [3.5, 3].map((edition) => run(task, {}, { edition }).answer('n').status),
-    ['completed', 'running'],
-  );
+  assert.equal(run(task).answer('n').status, 'completed');
 });
 
-test('the uncaught error of an external task is an incident, unless the package names edition 4', () => {
-  assert.deepEqual(
-    [3.5, 4].map((edition) => run(external('n'), {}, { edition }).fail('n', 'ANY').status),
-    ['failed', 'completed'],
-  );
+test('the uncaught error of an external task ends its path', () => {
+  assert.equal(run(external('n')).fail('n', 'ANY').status, 'completed');
 });
 
 test('the signal of a boundary event sets the inputs of its activity, and other variables outside', () => {

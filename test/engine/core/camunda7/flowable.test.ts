@@ -16,13 +16,13 @@ for (const namespace of ['http://flowable.org/bpmn', 'http://activiti.org/bpmn']
     file(inside, roots)
       .replace('http://camunda.org/schema/1.0/bpmn', namespace)
       .replace(/\bcamunda(?=[:=])/g, 'fork');
-  const instance = (inside, roots) => instanceOf(text(inside, roots), { ...UNBOUND, edition: 5 });
-  const warnings = (inside, edition = 5) =>
-    compileVendor(text(inside), { ...UNBOUND, edition })
-      .findings.filter((finding) => /DIFFERS|EARLIER_EDITION/.test(finding.code))
+  const instance = (inside, roots) => instanceOf(text(inside, roots), UNBOUND);
+  const warnings = (inside) =>
+    compileVendor(text(inside), UNBOUND)
+      .findings.filter((finding) => finding.code.endsWith('DIFFERS'))
       .map(({ message }) => message);
 
-  test(`parallel code of ${namespace} adds 10, 20 and 30 up to 60, and earlier editions say that it may not`, () => {
+  test(`parallel code of ${namespace} adds 10, 20 and 30 up to 60`, () => {
     const adding = instance(code('n', '', LOOP)).start(PRICES);
     while (adding.status === 'running') {
       const { total, price } = adding.sends.at(-1).body;
@@ -30,7 +30,6 @@ for (const namespace of ['http://flowable.org/bpmn', 'http://activiti.org/bpmn']
     }
     assert.equal(adding.variables.total, 60);
     assert.deepEqual(warnings(code('n', '', LOOP)), []);
-    assert.match(warnings(code('n', '', LOOP), 4).join(), /"n" hands out code together.*edition 5/);
   });
 
   test(`asynchronous code of ${namespace} is handed out together, with a warning`, () => {

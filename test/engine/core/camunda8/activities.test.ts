@@ -44,10 +44,9 @@ describe('a value that leaves an expression', () => {
     assert.equal(digits('9007199254740993'), '9007199254740993');
   });
 
-  test('keeps its type for the next mapping of the element, and in edition 4', () => {
+  test('keeps its type for the next mapping of the element', () => {
     const mappings = io({ day: 'date("2031-03-01")', year: 'day.year' });
     assert.equal(seenBy(run(job('n', mappings)), 'n').year, 2031);
-    assert.equal(run(script('n', 'date("2031-03-01")', 'r'), {}, 4).variables.r.kind, 'date');
   });
 
   test('is still a time for a timer, also if it has passed', () => {
@@ -58,7 +57,7 @@ describe('a value that leaves an expression', () => {
 
   test('loses the zeros of its scale in a string, with a warning', () => {
     const warnings = (expression) =>
-      compileVendor(file(script('n', expression, 'r')), { edition: 5 }).findings.map(
+      compileVendor(file(script('n', expression, 'r'))).findings.map(
         ({ message }) => message,
       );
     assert.match(
@@ -80,11 +79,10 @@ describe('a value that leaves an expression', () => {
 });
 
 describe('a value of the wrong type fails', () => {
-  const assigned = (setting, variables, edition) =>
+  const assigned = (setting, variables) =>
     run(
       element('userTask', 'n', '', `<zeebe:userTask/><zeebe:assignmentDefinition ${setting}="=x"/>`),
       variables,
-      edition,
     ).status;
 
   test('a user task', () => {
@@ -96,7 +94,6 @@ describe('a value of the wrong type fails', () => {
       [{}, { x: 'a' }, { x: [1] }, { x: [] }].map((each) => assigned('candidateGroups', each)),
       ['failed', 'failed', 'failed', 'running'],
     );
-    assert.equal(assigned('assignee', {}, 4), 'running');
   });
 
   test("a user task's priority and dates", () => {
@@ -127,11 +124,10 @@ describe('a value of the wrong type fails', () => {
     );
     const { models } = compileDecisions([{ path: 'rules/fees.dmn', content: Buffer.from(dmn) }]);
     const decisions = new DecisionDirectory(models, true);
-    const decided = (variables, edition) =>
-      instanceOf(file(task), { edition, decisions }).start({ variables });
-    assert.equal(decided({ fee: 5 }, 5).variables.r, 5);
-    assert.equal(decided({}, 5).failureCode, 'SUTRA.CORE.DECISION_FAILED');
-    assert.equal(decided({}, 4).variables.r, null);
+    const decided = (variables) =>
+      instanceOf(file(task), { decisions }).start({ variables });
+    assert.equal(decided({ fee: 5 }).variables.r, 5);
+    assert.equal(decided({}).failureCode, 'SUTRA.CORE.DECISION_FAILED');
   });
 
   test('a wait for a message', () => {
@@ -208,15 +204,15 @@ describe('compensation', () => {
     assert.deepEqual(instance.answer('aUndo').active, ['z']);
   });
 
-  test('calls the handler of a loop once, also for no items, and edition 4 once for each', () => {
-    const handlers = (items, edition) => {
-      const instance = run(job('n', '', loop()) + undo('n') + thrown('n'), { items }, edition);
+  test('calls the handler of a loop once, also for no items', () => {
+    const handlers = (items) => {
+      const instance = run(job('n', '', loop()) + undo('n') + thrown('n'), { items });
       for (const _ of items) instance.answer('n');
       return instance.active;
     };
     assert.deepEqual(
-      [handlers([1, 2]), handlers([]), handlers([1, 2], 4)],
-      [['nUndo'], ['nUndo'], ['nUndo', 'nUndo']],
+      [handlers([1, 2]), handlers([])],
+      [['nUndo'], ['nUndo']],
     );
   });
 
@@ -241,14 +237,12 @@ describe('compensation', () => {
     assert.equal(instance.answer('aUndo').status, 'completed');
   });
 
-  test('continues after a migration, but a loop cannot change its rule halfway', () => {
+  test('continues after a migration between the runs of a loop', () => {
     const model = file(subProcess('n', 'a', loop() + job('a') + undo('a')) + undo('n') + thrown('n'));
-    const halfway = (from) =>
-      between(instanceOf(model, { edition: from }).process, instanceOf(model, { edition: 5 }).process)
+    const halfway = between(instanceOf(model).process, instanceOf(model).process)
         .start({ variables: { items: [1, 2] } })
         .answer('a');
-    assert.match(textsAgainst(halfway(4)).join(), /^n has finished some of its runs/);
-    const instance = migrated(halfway(5).answer('a'));
+    const instance = migrated(halfway.answer('a'));
     assert.deepEqual(instance.answer('aUndo').answer('aUndo').answer('nUndo').active, ['z']);
   });
 
@@ -283,11 +277,11 @@ test('a process completes after its end listener, which may be retried, and a se
     const extensions = `<bpmn:extensionElements><zeebe:executionListeners>${listeners}</zeebe:executionListeners></bpmn:extensionElements>`;
     return file(job('n')).replace('<bpmn:startEvent', `${extensions}$&`);
   };
-  const instance = instanceOf(listened('audit'), { edition: 5 }).start().answer('n');
+  const instance = instanceOf(listened('audit')).start().answer('n');
   assert.deepEqual(instance.waits, ['call:p.after.1']);
   assert.equal(instance.fail('p.after.1', 'BAD').retry().answer('p.after.1').status, 'completed');
   assert.match(
-    compileVendor(listened('audit', 'notify'), { edition: 5 })
+    compileVendor(listened('audit', 'notify'))
       .findings.map(({ message }) => message)
       .join(),
     /only one end listener/,
@@ -295,12 +289,11 @@ test('a process completes after its end listener, which may be retried, and a se
 });
 
 test('a model with parallel work gets one warning that a failure stops all of it', () => {
-  const warned = (inside, edition = 5) =>
-    compileVendor(file(inside), { edition }).findings.flatMap(({ message, place }) =>
+  const warned = (inside) =>
+    compileVendor(file(inside)).findings.flatMap(({ message, place }) =>
       message.includes('stand still') ? place.elementId : [],
     );
   assert.deepEqual(warned(fork('a', 'c') + job('a', '', loop()) + job('c')), ['n']);
   assert.deepEqual(warned(job('n') + boundary('n', MESSAGE, { isInterrupting: false })), ['b']);
   assert.deepEqual(warned(job('n', '', loop({ isSequential: true })) + boundary('n', MESSAGE)), []);
-  assert.deepEqual(warned(job('n', '', loop()), 4), []);
 });

@@ -24,14 +24,13 @@ import {
 const BESIDE = { isInterrupting: false };
 
 describe('the variables of an error', () => {
-  test('leave a boundary event only through its mappings, and edition 4 writes them all', () => {
-    const status = (extensions, edition) =>
-      run(job('n') + boundary('n', ERROR, { extensions }), { status: 'open' }, edition).fail('n', 'BAD', {
+  test('leave a boundary event only through its mappings', () => {
+    const status = (extensions) =>
+      run(job('n') + boundary('n', ERROR, { extensions }), { status: 'open' }).fail('n', 'BAD', {
         status: 502,
       }).variables;
-    assert.deepEqual(status('', 5), { key: 'k', status: 'open' });
-    assert.deepEqual(status(io({}, { why: 'status' }), 5), { key: 'k', status: 'open', why: 502 });
-    assert.equal(status('', 4).status, 502);
+    assert.deepEqual(status(''), { key: 'k', status: 'open' });
+    assert.deepEqual(status(io({}, { why: 'status' })), { key: 'k', status: 'open', why: 502 });
   });
 
   test('reach the process from an event sub-process, and are dropped if nothing catches the error', () => {
@@ -73,7 +72,6 @@ describe('an event sub-process', () => {
       subProcess('n', 'a', job('a') + eventSubProcess('e', ANY_ERROR), io({ x: '1' })) + boundary('n', ERROR);
     assert.deepEqual(run(model).fail('a', 'BAD').active, ['caught']);
     assert.deepEqual(run(model).fail('a', 'OTHER').active, ['eJob']);
-    assert.deepEqual(run(model, {}, 4).fail('a', 'BAD').active, ['eJob']);
   });
 
   test('that has interrupted a sub-process reaches its boundary event with an escalation, but not with an error', () => {
@@ -99,7 +97,6 @@ describe('a boundary event', () => {
     assert.equal(dueIn(run(job('n', inputs) + event, given)), 1_000);
     assert.equal(dueIn(run(subProcess('n', 'a', job('a'), inputs) + event, given)), 1_000);
     assert.equal(dueIn(run(job('n', inputs, loop()) + event, given)), 60_000);
-    assert.equal(dueIn(run(job('n', inputs) + event, given, 4)), 60_000);
   });
 
   test('reads its correlation key outside the activity', () => {

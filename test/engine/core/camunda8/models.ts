@@ -84,8 +84,8 @@ const ROOTS = `<bpmn:error id="bad" errorCode="BAD"/><bpmn:escalation id="up" es
   <bpmn:message id="m" name="m"><bpmn:extensionElements><zeebe:subscription correlationKey="=key"/></bpmn:extensionElements></bpmn:message>`;
 
 export const file = (inside) => zeebeFile(inside, ROOTS);
-export const run = (inside, variables = {}, edition = 5) =>
-  instanceOf(file(inside), { edition }).start({ variables: { key: 'k', ...variables } });
+export const run = (inside, variables = {}) =>
+  instanceOf(file(inside)).start({ variables: { key: 'k', ...variables } });
 
 /** The variables with which the element's latest job was created. */
 export const seenBy = (instance, id) => instance.sends.findLast(({ elementId }) => elementId === id).body;

@@ -81,11 +81,6 @@ const eights = [
   ),
 ];
 
-test('a deployment of an earlier edition keeps calls inside their caller', () => {
-  const { processes } = compileVendor(sevens[0], { edition: 2 });
-  assert.equal(processes[0].nodes.get('c').isInstance, undefined);
-});
-
 for (const target of testDatabases()) {
   describe(`called instances on ${target.name}`, () => {
     let engine, api, database;

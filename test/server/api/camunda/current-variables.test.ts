@@ -1,4 +1,4 @@
-/** Under edition 5, a task of either Camunda has the variables of the moment at which it is handed out. */
+/** A task of either Camunda has the variables of the moment at which it is handed out. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { anyDatabase } from '../../../support/database.ts';
@@ -17,20 +17,16 @@ for (const target of anyDatabase()) {
     });
     after(() => engine.stop());
 
-    const deploy = (module, edition, ...models) =>
+    const deploy = (module, ...models) =>
       engine.deploy({
-        'package.yaml': `edition: ${edition}\nlabels: { tenant: default, module: ${module}, version: '1' }\n`,
+        'package.yaml': `labels: { tenant: default, module: ${module}, version: '1' }\n`,
         ...Object.fromEntries(models.map((text, index) => [`bpmn/model-${index}.bpmn`, text])),
       });
     const put = (key, variables) => api.ok('PUT', `element-instances/${key}/variables`, { variables });
 
-    for (const [edition, iban] of [
-      [4, 'bad'],
-      [5, 'good'],
-    ]) {
-      test(`Camunda 7 retries with the ${iban} value under edition ${edition}`, async () => {
-        const name = `seven${edition}`;
-        await deploy(name, edition, seven(name, `${name}Pay`, external(`${name}Pay`)));
+      test('Camunda 7 retries with the corrected value', async () => {
+        const name = 'seven';
+        await deploy(name, seven(name, `${name}Pay`, external(`${name}Pay`)));
         const id = await client.start(name, { iban: 'bad' });
         const [task] = await client.take(`${name}Pay`);
         await client.rest('POST', `external-task/${task.id}/failure`, { workerId: 'w', retries: 0 });
@@ -39,14 +35,12 @@ for (const target of anyDatabase()) {
         });
         await client.rest('PUT', `external-task/${task.id}/retries`, { retries: 1 });
         const [again] = await client.take(`${name}Pay`);
-        assert.deepEqual([again.id, again.variables.iban.value], [task.id, iban]);
+        assert.deepEqual([again.id, again.variables.iban.value], [task.id, 'good']);
       });
-    }
 
     test('input mappings keep their values, and a large variable is replaced too', async () => {
       await deploy(
         'mapped',
-        5,
         eight('mapped', 'map', mappedJob('map', '<zeebe:input source="=a" target="own"/>')),
       );
       const key = await api.start('mapped', { a: 1, text: 'x'.repeat(50_000) });
@@ -61,8 +55,8 @@ for (const target of anyDatabase()) {
         (end) => each('items') + end,
       );
       const call = element('callActivity', 'n', '', '<zeebe:calledElement processId="inner"/>');
-      await deploy('inner', 5, eight('inner', 'wide', wide));
-      await deploy('outer', 5, eight('outer', 'n', call));
+      await deploy('inner', eight('inner', 'wide', wide));
+      await deploy('outer', eight('outer', 'n', call));
       await api.start('outer', { rate: 1, items: Array.from({ length: 300 }, (_, index) => index) });
       const [first] = await api.jobs('wide');
       await put(first.processInstanceKey, { rate: 2 });
@@ -72,7 +66,7 @@ for (const target of anyDatabase()) {
     });
 
     test('a worker of our own API gets them too, and without a result it undoes no correction', async () => {
-      await deploy('native', 5, eight('native', 'own', job('own')));
+      await deploy('native', eight('native', 'own', job('own')));
       const key = await api.start('native', { iban: 'bad' });
       await put(key, { iban: 'good' });
       const { id, body, lockToken, workerId = 'w' } = await engine.fetchTask('own', { workerId: 'w' });
@@ -83,7 +77,7 @@ for (const target of anyDatabase()) {
 
     test('a native process with the same element id does not bring the old input back', async () => {
       await engine.deploy({
-        'package.yaml': "edition: 5\nlabels: { tenant: default, module: mixed, version: '1' }\n",
+        'package.yaml': "labels: { tenant: default, module: mixed, version: '1' }\n",
         'bpmn/mixed.bpmn': eight('mixed', 'twin', job('twin')),
         'bpmn/plain.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:test">
           <process id="plain" isExecutable="true">
@@ -102,7 +96,7 @@ for (const target of anyDatabase()) {
         /<\/[^<]*$/,
         (end) => each('items') + end,
       );
-      await deploy('grown', 5, eight('growing', 'grown', grown));
+      await deploy('grown', eight('growing', 'grown', grown));
       const key = await api.start('growing', { items: [1, 2, 3, 4, 5, 6, 7, 8, 9, 10] });
       await put(key, { text: 'x'.repeat(4_000_000) });
       assert.deepEqual([(await api.jobs('grown')).length, (await api.jobs('grown')).length], [9, 1]);

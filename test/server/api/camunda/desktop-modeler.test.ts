@@ -121,8 +121,7 @@ function testForms(path, id) {
   });
 }
 
-for (const [name, env] of Object.entries({ 'edition 5': { SUTRA_COMPAT_EDITION: '5' }, 'no edition': {} })) {
-  describe(`the Desktop Modeler, with ${name}`, () => {
+  describe('the Desktop Modeler', () => {
     before(async () => {
       stored = await anyDatabase()[0].createInProcess();
       engine = await TestEngine.start({
@@ -131,7 +130,6 @@ for (const [name, env] of Object.entries({ 'edition 5': { SUTRA_COMPAT_EDITION: 
           SUTRA_COMPAT_CAMUNDA7: 'true',
           SUTRA_COMPAT_CAMUNDA8: 'true',
           SUTRA_HTTP_CORS_ORIGINS: 'https://listed.example',
-          ...env,
         },
       });
     });

@@ -1,29 +1,21 @@
-/** What a task of Camunda 8 says about its job reaches the worker; a package of edition 1 goes on as it was. */
+/** What a task of Camunda 8 says about its job reaches the worker. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { packageIdOf } from '../../../../../definitions/package/package.ts';
-import { insertDeployment } from '../../../../../engine/store/deployments.ts';
 import { node, zeebeFile } from '../../../../definitions/vendors/vendor-file.ts';
 import { testDatabases } from '../../../../support/database.ts';
 import type { TestEngine } from '../../../../support/engine.ts';
 import { clientFor, startCamunda8 } from './fixture.ts';
 
-const packageOf = (id: string, extensions: string, version = '1'): Record<string, string> => ({
-  'package.yaml': `labels: { tenant: default, module: ${id}, version: '${version}' }\n`,
+const packageOf = (id: string, extensions: string): Record<string, string> => ({
+  'package.yaml': `labels: { tenant: default, module: ${id}, version: '1' }\n`,
   'bpmn/model.bpmn': zeebeFile(node('serviceTask', '', extensions)).replace('id="p"', `id="${id}"`),
 });
-const storedTask = '<zeebe:taskDefinition type="stored" retries="7"/><zeebe:publishMessage/>';
-const stored = packageOf('old', storedTask);
 
 for (const target of testDatabases()) {
   describe(`the job of a Camunda 8 task on ${target.name}`, () => {
     let engine: TestEngine;
     before(async () => {
-      const database = await target.open();
-      const files = Object.entries(stored).map(([path, text]) => ({ path, content: Buffer.from(text) }));
-      const identity = { id: packageIdOf(files) ?? '', tenant: 'default', module: 'old', version: '1' };
-      await insertDeployment(database, { ...identity, edition: 1, files });
-      engine = await startCamunda8(database, { SUTRA_EXTERNAL_TASK_MAX_RETRIES: '10' });
+      engine = await startCamunda8(await target.open(), { SUTRA_EXTERNAL_TASK_MAX_RETRIES: '10' });
     });
     after(() => engine.stop());
 
@@ -63,15 +55,6 @@ for (const target of testDatabases()) {
       await engine.deploy(packageOf('many', '<zeebe:taskDefinition type="many" retries="=n"/>'));
       const instance = await engine.instance(await start('many', { n: 11 }));
       assert.match(JSON.stringify(instance), /SUTRA.CORE.JOB_RETRIES_INVALID/);
-    });
-
-    test('of edition 1 loads, runs and redeploys as it did, although a new version is refused', async () => {
-      const again = await deployment(stored);
-      assert.equal(again.status, 200);
-      assert.match(JSON.stringify(again.body), /SUTRA.DIALECT.EARLIER_EDITION/);
-      await start('old');
-      assert.equal((await activate('stored')).retries, 3);
-      assert.equal((await deployment(packageOf('old', storedTask, '2'))).status, 422);
     });
   });
 }

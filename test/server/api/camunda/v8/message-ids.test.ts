@@ -1,4 +1,4 @@
-/** Under edition 5, ids and names of messages count as in Camunda 8. Source: its MessagePublishProcessor. */
+/** Ids and names of messages count as in Camunda 8. Source: its MessagePublishProcessor. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { anyDatabase } from '../../../../support/database.ts';
@@ -28,10 +28,10 @@ const waitingFor = (id, name) =>
   );
 
 for (const target of anyDatabase()) {
-  describe(`messages of edition 5 on ${target.name}`, () => {
+  describe(`the ids of messages on ${target.name}`, () => {
     let engine, api;
     before(async () => {
-      engine = await startCamunda8(await target.open(), { SUTRA_COMPAT_EDITION: '5' });
+      engine = await startCamunda8(await target.open());
       api = requestsTo(engine);
     });
     after(() => engine.stop());
@@ -113,17 +113,5 @@ for (const target of anyDatabase()) {
         ['IO_MAPPING_ERROR'],
       );
     });
-  });
-
-  test(`an upload under an earlier edition is told once how to choose edition 5, on ${target.name}`, async () => {
-    const engine = await startCamunda8(await target.open(), {});
-    try {
-      const files = { 'e.bpmn': eight('e', 'one', job('one')), 'f.bpmn': eight('other', 'two', job('two')) };
-      const { warnings } = await requestsTo(engine).upload(files);
-      assert.equal(warnings.length, 1);
-      assert.match(warnings[0], /Edition 5 corrects the variables of jobs.*sutra\.compat\.edition: 5/);
-    } finally {
-      await engine.stop();
-    }
   });
 }

@@ -22,7 +22,7 @@ for (const target of anyDatabase()) {
     let database, engine, earlier, api;
     before(async () => {
       database = await target.open();
-      engine = await startCamunda8(database, { SUTRA_COMPAT_EDITION: '5' });
+      engine = await startCamunda8(database);
       earlier = await startCamunda8(database);
       api = requestsTo(engine);
     });

@@ -12,7 +12,7 @@ for (const target of anyDatabase()) {
   describe(`setting variables on ${target.name}`, () => {
     let engine, api;
     before(async () => {
-      engine = await startCamunda8(await target.open(), { SUTRA_COMPAT_EDITION: '5' });
+      engine = await startCamunda8(await target.open());
       api = requestsTo(engine);
     });
     after(() => engine.stop());

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { newId } from '../../../../../base/new-id.ts';
 import { purgeCamundaKeys } from '../../../../../engine/store/camunda/keys.ts';
-import { keyOf } from '../../../../../server/api/camunda/v8/keys.ts';
+import { definitionKeyOf, keyOf } from '../../../../../server/api/camunda/v8/keys.ts';
 import { longKeysOf, shortKeysOf } from '../../../../../server/api/camunda/v8/short-keys.ts';
 import { anyDatabase } from '../../../../support/database.ts';
 import { principalWith } from '../../../../support/principals.ts';
@@ -12,56 +12,52 @@ import { chain, eight, job } from '../small-models.ts';
 import { startCamunda8 } from './fixture.ts';
 import { requestsTo, userTask } from './requests.ts';
 
-const EDITION_5 = { SUTRA_COMPAT_EDITION: '5' };
 const fits = (key) => BigInt(key) < 2n ** 63n;
 const model = (id) => eight(id, `${id}-job`, job(`${id}-job`) + chain(`${id}-job`, 'U') + userTask('U'));
 
 for (const target of anyDatabase()) {
   describe(`short keys on ${target.name}`, () => {
-    let database, plain, current, old, api;
+    let database, replica, current, other, api;
     const rowCount = async () => Number((await database.knex('camunda_key').count())[0].count);
 
     before(async () => {
       database = await target.open();
-      [plain, current] = [await startCamunda8(database), await startCamunda8(database, EDITION_5)];
-      [old, api] = [requestsTo(plain), requestsTo(current)];
+      [replica, current] = [await startCamunda8(database), await startCamunda8(database)];
+      [other, api] = [requestsTo(replica), requestsTo(current)];
     });
     after(async () => {
-      await Promise.all([plain.stop(), current.stop()]);
+      await Promise.all([replica.stop(), current.stop()]);
       await database.close();
     });
 
-    test('gives them to an instance that began before the setting, whose long keys stay valid', async () => {
-      await old.upload({ 'early.bpmn': model('early') });
-      const long = await old.start('early');
-      const [held] = await old.jobs('early-job');
-      assert.deepEqual([fits(long), fits(held.jobKey), await rowCount()], [false, false, 0]);
-      const { processInstanceKey: short, processDefinitionKey } = await api.ok(
-        'GET',
-        `process-instances/${long}`,
-      );
+    test('gives them in answer to the long keys that a client may still hold', async () => {
+      await other.upload({ 'early.bpmn': model('early') });
+      const { instanceId } = (await replica.post('/sutra/processes/early/start', {})).body;
+      const { id: taskId, deployment_id: deploymentId } = await database.knex('external_task').first();
+      const [long, longDefinition] = [keyOf(instanceId), definitionKeyOf({ deploymentId, index: 1 })];
+      assert.deepEqual([fits(long), fits(longDefinition)], [false, false]);
+      const { processInstanceKey: short, processDefinitionKey } = await api.ok('GET', `process-instances/${long}`);
       assert.ok(fits(short) && fits(processDefinitionKey));
-      await api.complete(held);
-      const [task] = await api.search('user-tasks', {
-        processInstanceKey: long,
-        processDefinitionKey: held.processDefinitionKey,
-      });
+      await other.jobs('early-job');
+      await api.complete({ jobKey: keyOf(taskId) });
+      const [task] = await api.search('user-tasks', { processInstanceKey: long, processDefinitionKey: longDefinition });
       assert.equal(task.processInstanceKey, short);
-      assert.equal((await old.ok('GET', `process-instances/${short}`)).processInstanceKey, long);
+      const started = await api.ok('POST', 'process-instances', { processDefinitionKey: longDefinition });
+      assert.equal(started.processDefinitionKey, processDefinitionKey);
     });
 
-    test('gives the same ones on every replica for a package of edition 5, in the order of the starts', async () => {
+    test('gives the same ones on every replica, in the order of the starts', async () => {
       await api.upload({ 'late.bpmn': model('late') });
       const started = [];
-      for (let count = 0; count < 6; count += 1) started.push(await (count % 2 ? api : old).start('late'));
+      for (let count = 0; count < 6; count += 1) started.push(await (count % 2 ? api : other).start('late'));
       const found = await Promise.all(
-        [old, api].map((each) => each.search('element-instances', { processDefinitionId: 'late' })),
+        [other, api].map((each) => each.search('element-instances', { processDefinitionId: 'late' })),
       );
       assert.deepEqual(found[0], found[1]);
       assert.deepEqual([...new Set(found[0].map(({ processInstanceKey }) => processInstanceKey))], started);
       assert.ok(started.every((key, index) => fits(key) && BigInt(key) > BigInt(started[index - 1] ?? 0)));
       const [first] = await api.jobs('late-job');
-      await old.complete(first);
+      await other.complete(first);
       await api.complete(first);
     });
 
@@ -91,27 +87,26 @@ for (const target of anyDatabase()) {
       assert.equal((await purgeCamundaKeys(database, 0, 1_000)).deleted, 50);
       assert.equal(await rowCount(), before - 50);
       assert.equal(
-        (await old.ok('GET', `process-instances/${key}`)).processDefinitionKey,
+        (await other.ok('GET', `process-instances/${key}`)).processDefinitionKey,
         processDefinitionKey,
       );
     });
 
-    test('answers with null for a missing value, unless the caller is Node.js or the edition an earlier one', async () => {
+    test('answers with null for a missing value, unless the caller is Node.js', async () => {
       const topology = async ({ url }, agent) =>
         (await (await fetch(`${url}/v2/topology`, { headers: { 'user-agent': agent } })).json()).clusterId;
       assert.deepEqual(
         [
           await topology(current, 'python-httpx/0.28.1'),
           await topology(current, 'node'),
-          await topology(plain, 'python-httpx/0.28.1'),
         ],
-        [null, undefined, undefined],
+        [null, undefined],
       );
     });
   });
 
   test(`a short key of another tenant is answered like an unknown one, and is audited for its tenant, on ${target.name}`, async (t) => {
-    const admin = await startTenants(await target.open(), EDITION_5);
+    const admin = await startTenants(await target.open());
     t.after(() => admin.stop());
     await order(admin, PLACES[0]);
     const request = { type: 'work', timeout: 60_000, maxJobsToActivate: 1 };

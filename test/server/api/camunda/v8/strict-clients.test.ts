@@ -23,7 +23,7 @@ for (const target of anyDatabase()) {
       const keys = [];
 
       before(async () => {
-        engine = await startCamunda8(await target.open(), { SUTRA_COMPAT_EDITION: '5', ...env });
+        engine = await startCamunda8(await target.open(), env);
         const config = {
           CAMUNDA_REST_ADDRESS: engine.url,
           CAMUNDA_SDK_LOG_LEVEL: 'silent',

@@ -1,4 +1,4 @@
-/** Under edition 5, each process, decision and form has its own versions, as in Camunda 8. */
+/** Each process, decision and form has its own versions, as in Camunda 8. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { camundaDmn, labelled } from '../../../../support/camunda-decisions.ts';
@@ -19,13 +19,12 @@ const form = (key) => ({
 
 for (const target of anyDatabase()) {
   describe(`versions in the Camunda 8 API on ${target.name}`, () => {
-    let database, engines, api, other, earlier;
+    let database, engines, api, other;
     before(async () => {
       database = await target.open();
-      const env = { SUTRA_COMPAT_EDITION: '5', SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' };
-      engines = [];
-      for (const each of [env, env, {}]) engines.push(await startCamunda8(database, each));
-      [api, other, earlier] = engines.map(requestsTo);
+      const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' };
+      engines = [await startCamunda8(database, env), await startCamunda8(database, env)];
+      [api, other] = engines.map(requestsTo);
     });
     after(() => Promise.all(engines.map((engine) => engine.stop())));
 
@@ -133,19 +132,19 @@ for (const target of anyDatabase()) {
       assert.deepEqual(all.map(([[number]]) => number).sort(), [1, 2, 3, 4]);
     });
 
-    test('an earlier edition keeps its numbers, and edition 5 counts on from them', async () => {
-      const numbers = async (files, to) => (await upload(files, to)).map(([number]) => number);
-      await upload({ ...model('o', 'o1'), ...model('q', 'q1') }, earlier);
-      await upload(model('o', 'o2'), earlier);
+    test('a package that records no versions has the number of its deployment, from which an upload counts on', async () => {
+      const camunda7 = clientOf(engines[0]);
+      await camunda7.upload({ ...model('o', 'o1'), ...model('q', 'q1') });
+      await camunda7.upload(model('o', 'o2'));
       assert.equal((await startVersion('o', 1)).status, 400);
-      const before5 = await listed('q');
+      const counted = await listed('q');
       assert.deepEqual(
-        before5.map(([number]) => number),
+        counted.map(([number]) => number),
         [1, 2],
       );
-      assert.deepEqual(await numbers(model('o', 'o3'), api), [3]);
-      assert.deepEqual(await listed('q'), before5);
-      assert.deepEqual(shown((await start({ processDefinitionKey: before5[1][1] })).body), before5[1]);
+      assert.equal((await upload(model('o', 'o3')))[0][0], 3);
+      assert.deepEqual(await listed('q'), counted);
+      assert.deepEqual(shown((await start({ processDefinitionKey: counted[1][1] })).body), counted[1]);
     });
   });
 }

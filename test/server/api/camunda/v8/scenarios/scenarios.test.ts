@@ -1,5 +1,5 @@
 /**
- * Small Camunda 8 models and the results that Camunda gives, run through the Camunda 8 API under edition 5.
+ * Small Camunda 8 models and the results that Camunda gives, run through the Camunda 8 API.
  *
  * A language model wrote the scenarios, and read their results in Camunda's source, tests and manual. None was run in Camunda.
  * Each names its source:
@@ -75,7 +75,7 @@ for (const target of anyDatabase()) {
     let database, engine;
     before(async () => {
       database = await target.open();
-      engine = await startCamunda8(database, { SUTRA_COMPAT_EDITION: '5' });
+      engine = await startCamunda8(database);
     });
     after(() => engine.stop());
 
