@@ -150,10 +150,6 @@ export const definitionsCodes = {
     "A warning: the folder's name contradicts the labels in package.yaml.",
     'Rename the folder; the engine uses the labels in package.yaml.',
   ),
-  'SUTRA.PACKAGE.MEANING_CHANGED': mistake(
-    'Advice: the package names no edition, and release 0.3.0 ran its Camunda 7 processes by other rules.',
-    'If they ran on that release, check them and their workers. Then set `edition` in package.yaml, or `sutra.compat.edition` for uploads through a Camunda API.',
-  ),
   'SUTRA.PACKAGE.PATH_UNSAFE': mistake(
     'A path or a link in the package leads outside the package.',
     'Remove the file or link, or rename it.',

@@ -6,7 +6,6 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Decision } from '../dmn/decisions.ts';
-import type { Edition } from '../edition.ts';
 
 /**
  * The engine whose rules a file expects. Our own files expect none, and no rule is jBPM's.
@@ -309,7 +308,6 @@ export function stopsAtFailures(rules: Rules): boolean {
 const records = new Map<string, Rules>();
 
 export function rulesOf(
-  edition: Edition,
   dialects: readonly RuleDialect[] = [],
   {
     stopsAtNullConditions = dialects.length === 0,
@@ -317,7 +315,7 @@ export function rulesOf(
     auditsPackage = false,
   }: PackageRules = {},
 ): Rules {
-  const key = [edition, stopsAtNullConditions, hasStableKeys, auditsPackage, ...dialects].join();
+  const key = [stopsAtNullConditions, hasStableKeys, auditsPackage, ...dialects].join();
   return getOrAdd(records, key, () => {
     const ofDialects = Object.entries<DialectRule>(dialectRules).map(([name, row]) => [
       name,
@@ -330,7 +328,7 @@ export function rulesOf(
 }
 
 /** A decision that no process calls has the rules of a process in the dialect of its file. */
-export function rulesOfDecision(edition: Edition, { sources, place }: Decision): Rules {
+export function rulesOfDecision({ sources, place }: Decision): Rules {
   const dialect = sources.find(({ file }) => file === place.file)?.dialect ?? 'standard';
-  return rulesOf(edition, dialect === 'standard' ? [] : [dialect]);
+  return rulesOf(dialect === 'standard' ? [] : [dialect]);
 }

@@ -67,10 +67,6 @@ export const dialectCodes = {
     'A message event of a Camunda 7 file has neither a message nor an implementation. As there, it does nothing (a warning).',
     'Give it an implementation, or make it a plain event.',
   ),
-  'SUTRA.DIALECT.EARLIER_EDITION': warning(
-    'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
-    'If you meant it, change nothing. Otherwise change this place, or check the package with `sutra lint --to-edition` for the edition that the message names, and then write that `edition` in package.yaml. For an upload, set `sutra.compat.edition` and change a file.',
-  ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': refusal(
     'An expression in the language of another engine has no translation into FEEL.',
     'Write it in FEEL, or work its value out in a task.',

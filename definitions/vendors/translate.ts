@@ -7,7 +7,6 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
-import { CURRENT_EDITION } from '../edition.ts';
 import type { ListenerTask } from '../model/element-marks.ts';
 import { rulesOf, type RuleDialect, type Rules } from '../model/rules.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
@@ -111,7 +110,7 @@ function contextOf(
     required: new RequiredVariables(),
     isCamunda7,
     isCamunda7Proper: dialects.includes('camunda7'),
-    rules: rulesOf(CURRENT_EDITION, dialects, options),
+    rules: rulesOf(dialects, options),
     listenerTasks: new Map(),
     isExactJuel,
     isCamunda8,

@@ -10,8 +10,6 @@ data:
       external-task.outage-grace: PT30S
       # A job that names the wrong tenant or module is refused.
       run.refuse-misplaced-jobs: true
-      # Models that are uploaded through a Camunda API run by Camunda's rules.
-      compat.edition: 5
       # With single sign-on, valid tokens still work while the provider is down.
       auth.oidc.outage-tolerance: PT1H
       # Every request needs a key or a token.

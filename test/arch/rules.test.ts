@@ -1,7 +1,6 @@
 /** The core asks `definitions/model/rules.ts` for a rule by name, so that one table says which engine and edition has it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { NEWEST_EDITION } from '../../definitions/edition.ts';
 import { rulesOf } from '../../definitions/model/rules.ts';
 import { readSources, type Sources } from './source-files.ts';
 
@@ -29,7 +28,7 @@ test('every rule of the table is asked for', () => {
       (folder) => filesWith(sources, folder, new RegExp(`rules\\??\\.${name}\\b`)).length > 0,
     );
   assert.deepEqual(
-    Object.keys(rulesOf(NEWEST_EDITION)).filter((name) => !isAsked(name)),
+    Object.keys(rulesOf()).filter((name) => !isAsked(name)),
     [],
   );
 });

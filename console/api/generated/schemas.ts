@@ -862,7 +862,6 @@ export type ReplayDeadLetterAnswer = {
   instanceId: string;
   duplicate: boolean;
   status: "REPLAYED";
-  warnings?: ReadonlyArray<string>;
 };
 
 export type ReplayPreview = {
@@ -1361,10 +1360,6 @@ export type TurnPreview = {
   }>;
   stores: ReadonlyArray<string>;
   deadJoins: ReadonlyArray<string>;
-  missingVariables?: ReadonlyArray<{
-    name: string;
-    elementId: string;
-  }>;
   warnings?: ReadonlyArray<string>;
   notes?: ReadonlyArray<{
     kind: "stepPassed" | "timerKept" | "timerBegun" | "userTaskKept" | "requestKept" | "more";

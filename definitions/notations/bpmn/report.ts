@@ -8,7 +8,6 @@ import { BPMN_NAMESPACE } from './namespaces.ts';
 export type ReportCode =
   | BpmnCode
   | 'SUTRA.FEEL.SYNTAX_INVALID'
-  | 'SUTRA.DIALECT.EARLIER_EDITION'
   | 'SUTRA.RESOLVE.TEMPLATE.UNKNOWN'
   | 'SUTRA.VALIDATE.REDACTOR_NOT_FOUND';
 

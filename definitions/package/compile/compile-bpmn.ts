@@ -12,7 +12,6 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/d
 import { comparePlaces } from '../../data/xml/file-report.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../edition.ts';
 import type { FeelDialect } from '../../feel.ts';
 import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
@@ -136,7 +135,7 @@ export function compileDocument(
   decisions: DecisionDirectory,
   templates?: TemplateDirectory,
   timerDialect: TimerDialect | null = null,
-  rules: Rules = rulesOf(CURRENT_EDITION),
+  rules: Rules = rulesOf(),
 ): BpmnResult {
   const options = {
     timerDialect,

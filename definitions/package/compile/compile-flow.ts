@@ -8,7 +8,6 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../edition.ts';
 import { rulesOf } from '../../model/rules.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
@@ -47,7 +46,7 @@ export function compileFlowTree(
 ): FlowResult {
   const findings = [...found];
   const document = buildDocument(flow, findings);
-  const rules = rulesOf(CURRENT_EDITION, [], ofPackage);
+  const rules = rulesOf([], ofPackage);
   const compiled = compileDocument(document, findings, decisions, templates, null, rules);
   const [process] = compiled.processes;
   const reworded = compiled.findings.map(inFlowWords);

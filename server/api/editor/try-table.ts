@@ -11,7 +11,6 @@ import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import { decisionSteps, type Decision } from '../../../definitions/dmn/decisions.ts';
 import { placeKey } from '../../../definitions/dmn/model-parts.ts';
-import { CURRENT_EDITION } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import { Failures } from '../../../definitions/feel/failures.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
@@ -33,10 +32,7 @@ export function tryTable(
   tried: TriedValues,
   limits: CostLimits,
 ): TableTrial {
-  const { namedEdition = CURRENT_EDITION, isOriginalFormat } = readIdentity(
-    withStandardPaths(saved),
-    undefined,
-  );
+  const { isOriginalFormat } = readIdentity(withStandardPaths(saved), undefined);
   const others = saved.filter(({ path }) => path !== file.path && fileKindOf(path) === 'table');
   const { models, findings } = runAtOnce(
     decisionSteps([...others, file], heapLimits.expressionLength, isOriginalFormat),
@@ -59,7 +55,7 @@ export function tryTable(
   if (decision === undefined || hasErrors)
     return { inputs, rules: null, result: null, problem: 'Correct the errors first.' };
   const steps: DecisionStep[] = [];
-  const failures = new Failures(stopsAtFailures(rulesOfDecision(namedEdition, decision)));
+  const failures = new Failures(stopsAtFailures(rulesOfDecision(decision)));
   const outcome = evaluate(decision, new Map(tried.values), limits, steps, failures);
   const logic = model?.source.decisions.find(
     ({ place }) => placeKey(place) === placeKey(decision.place),

@@ -7,7 +7,6 @@ import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import { Failures } from '../../../definitions/feel/failures.ts';
 import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { rulesOfDecision, stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
@@ -33,14 +32,14 @@ interface EvaluationOptions {
 
 export async function evaluateDecision(
   { database, settings }: { readonly database: Database; readonly settings: { readonly feel: CostLimits } },
-  { owner, decision }: { readonly owner: PackageModel; readonly decision: Decision },
+  { decision }: { readonly decision: Decision },
   variables: Context,
   { form, failsAsStep = false }: EvaluationOptions = {},
 ): Promise<Evaluation> {
   const [{ nowMs } = { nowMs: 0 }] = await database.run<{ nowMs: number }>(READ_TURN_TIME, []);
   const budget = new TurnBudget(nowMs, settings.feel, { nextSeed: randomUUID });
   const steps: DecisionStep[] = [];
-  const rules = rulesOfDecision(owner.edition, decision);
+  const rules = rulesOfDecision(decision);
   try {
     const value = decisionResult(
       budget,

@@ -291,7 +291,7 @@ describe('a task listener of Camunda 7', () => {
     assert.deepEqual([event, given[0].value, typeof given[1].error], ['delete', 7, 'string']);
   });
 
-  test('stays left out under the options with which release 0.2.0 left it out', () => {
+  test('is left out if the package allows that, and has no channel for code', () => {
     const task = node('userTask', '', on('create'));
     for (const options of [
       { ...CODE, listeners: 'ignore' },

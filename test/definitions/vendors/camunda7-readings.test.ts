@@ -20,10 +20,7 @@ describe('as in Camunda 7', () => {
   test('a script without a language is JUEL', () => {
     const resultOf = (text) =>
       started(scriptTask(null, text, 'camunda:resultVariable="r"'), { a: 4 }).variables.r;
-    assert.deepEqual(
-      [resultOf('${a + 1}'), resultOf('a'), resultOf('=a')],
-      [5, 'a', 4],
-    );
+    assert.deepEqual([resultOf('${a + 1}'), resultOf('a'), resultOf('=a')], [5, 'a', 4]);
   });
 
   test('a value without a result variable is not kept', () => {

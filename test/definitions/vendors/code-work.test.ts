@@ -83,8 +83,7 @@ describe('the task for code tells its worker', () => {
 
 test('the result variable is what the worker names so, or else its whole answer', () => {
   const after = (answer) =>
-    started(bean('${stock.has()}', 'camunda:resultVariable="ok"'), {}, UNBOUND).answer('n', answer,
-    ).variables;
+    started(bean('${stock.has()}', 'camunda:resultVariable="ok"'), {}, UNBOUND).answer('n', answer).variables;
   assert.deepEqual(after({ ok: true, more: 1 }), { ok: true, more: 1 });
   assert.deepEqual(after(false), { ok: false });
   assert.deepEqual(after({ id: 1 }), { ok: { id: 1 } });

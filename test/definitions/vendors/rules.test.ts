@@ -10,7 +10,13 @@ const MARKS = {
 };
 
 /** One rule of each group that engines turn on together. */
-const SAMPLE = ['joinsCountTokens', 'hasExecutionNames', 'mapsAllOrNothing', 'hasStrictConditions', 'stopsAtNullConditions'];
+const SAMPLE = [
+  'joinsCountTokens',
+  'hasExecutionNames',
+  'mapsAllOrNothing',
+  'hasStrictConditions',
+  'stopsAtNullConditions',
+];
 
 function rulesOfFile(marks) {
   const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t" ${marks.map((name) => MARKS[name]).join(' ')}>
@@ -22,7 +28,10 @@ for (const [marks, expected] of [
   [[], ['stopsAtNullConditions']],
   [['jbpm'], []],
   [['camunda7'], ['joinsCountTokens', 'hasExecutionNames', 'hasStrictConditions']],
-  [['camunda7', 'jbpm'], ['hasExecutionNames', 'hasStrictConditions']],
+  [
+    ['camunda7', 'jbpm'],
+    ['hasExecutionNames', 'hasStrictConditions'],
+  ],
   [['flowable'], ['hasExecutionNames', 'hasStrictConditions']],
   [['camunda8'], ['mapsAllOrNothing', 'hasStrictConditions']],
 ])

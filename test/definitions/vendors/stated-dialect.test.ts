@@ -44,15 +44,15 @@ for (const [dialect, mark] of Object.entries(MARKS))
       assert.deepEqual(findingsOf(model(both), {}), [['SUTRA.DIALECT.UNSTATED', 'error']]);
     });
 
-      test('runs as without q: or without the mark, whichever it states', () => {
-        const [theirs, ours] = [processOf(mark), processOf(Q)];
-        assert.deepEqual(processOf(both, { dialect }), theirs);
-        assert.deepEqual(processOf(`${both} q:dialect="${dialect}"`, { dialect: 'sutra' }), theirs);
-        assert.deepEqual(processOf(both, { dialect: 'sutra' }), ours);
-        assert.deepEqual(processOf(`${both} q:dialect="sutra"`, { dialect }), ours);
-        assert.deepEqual(processOf(Q, { dialect }), ours);
-        if (dialect !== 'jbpm') assert.notDeepEqual(theirs, ours);
-      });
+    test('runs as without q: or without the mark, whichever it states', () => {
+      const [theirs, ours] = [processOf(mark), processOf(Q)];
+      assert.deepEqual(processOf(both, { dialect }), theirs);
+      assert.deepEqual(processOf(`${both} q:dialect="${dialect}"`, { dialect: 'sutra' }), theirs);
+      assert.deepEqual(processOf(both, { dialect: 'sutra' }), ours);
+      assert.deepEqual(processOf(`${both} q:dialect="sutra"`, { dialect }), ours);
+      assert.deepEqual(processOf(Q, { dialect }), ours);
+      if (dialect !== 'jbpm') assert.notDeepEqual(theirs, ours);
+    });
   });
 
 test('a dialect that is unknown, or not that of the marks, is refused', () => {

@@ -62,7 +62,7 @@ for (const [edition, status] of [
 ] as const) {
   test(`an instance that concatenates too much is ${status} under edition ${edition}`, () => {
     const model = processModel('p', [start('s'), script('x', '{all: concatenate(a, b)}')], ['s -> x']);
-    const process = { ...model, rules: rulesOf(edition) };
+    const process = { ...model, rules: rulesOf() };
     const stimulus = new Instance(process).startStimulus({ variables });
     const result = advance(process, null, stimulus, {
       instanceId: 'i',

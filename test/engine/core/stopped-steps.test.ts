@@ -256,7 +256,7 @@ for (const [name, [task, finish]] of Object.entries(TASKS))
       ['s -> a', 'late -> all'],
     );
     const stopped = () =>
-      failed(finish(new Instance({ ...model, rules: rulesOf(5) }).start({ variables })).retry());
+      failed(finish(new Instance({ ...model, rules: rulesOf() }).start({ variables })).retry());
     assert.equal(stopped().set({ order: {} }).retry().variables.total, 5);
     const run = stopped().fire('late').answer('undo');
     assert.deepEqual([run.status, run.sends.at(-1).body], ['completed', { total: 5 }]);
@@ -271,7 +271,7 @@ for (const [name, output] of [
     const mappings = ['order.paid = true', `ids = append(ids, ${id})`];
     const task = bpmn.looped(bpmn.call('pay', 'work', { output, assign: mappings }), each('n in [1, 2, 3]'));
     const model = processModel('p', [bpmn.start('s'), task], ['s -> pay']);
-    const run = new Instance({ ...model, rules: rulesOf(5) });
+    const run = new Instance({ ...model, rules: rulesOf() });
     run.start({ variables: { a: null, id: null, ids: [], order: 'no context' } });
     for (const [at, { channel, idempotencyKey: key }] of run.allWaits.entries())
       run.mustAdvance({

@@ -110,8 +110,13 @@ function overlapOf(upload: PackageModel, model: PackageModel, isUpload: boolean)
   const uploaded = new Set(definitionsOf(upload).map(({ name }) => name));
   const definitions = definitionsOf(model);
   const shared = definitions.filter(({ name }) => uploaded.has(name));
-  const files = modelFilesOf(model);
-  const carried = isUpload ? files.filter(({ path }) => !shared.some(({ file }) => file === path)) : [];
+  const isReplaced = (path: string): boolean => {
+    if (shared.some(({ file }) => file === path)) return true;
+    // A model without a definition, such as a sketch, has only its name. A copy of it would be added by every upload.
+    const isSketch = !path.startsWith('forms/') && !definitions.some(({ file }) => file === path);
+    return isSketch && upload.files.some((file) => file.path === path);
+  };
+  const carried = isUpload ? modelFilesOf(model).filter(({ path }) => !isReplaced(path)) : [];
   const lost = definitions.filter(
     ({ name, file }) => !uploaded.has(name) && !carried.some(({ path }) => path === file),
   );

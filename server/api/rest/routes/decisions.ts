@@ -116,7 +116,7 @@ export const evaluateRoute = defineRoute({
       throw new EngineError('SUTRA.DECISION.AMBIGUOUS', message, { attributes: { modules } });
     }
     const { model, decision } = first;
-    const { value, failure } = await evaluateDecision(services, { owner: model, decision }, body.variables, {
+    const { value, failure } = await evaluateDecision(services, { decision }, body.variables, {
       failsAsStep: true,
     });
     if (failure !== null) throw new EngineError(failure.code, failure.message);

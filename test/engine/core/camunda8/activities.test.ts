@@ -57,9 +57,7 @@ describe('a value that leaves an expression', () => {
 
   test('loses the zeros of its scale in a string, with a warning', () => {
     const warnings = (expression) =>
-      compileVendor(file(script('n', expression, 'r'))).findings.map(
-        ({ message }) => message,
-      );
+      compileVendor(file(script('n', expression, 'r'))).findings.map(({ message }) => message);
     assert.match(
       warnings('"EUR " + string(decimal(x, 2))').join(),
       /^"n" turns a rounded number into a string/,
@@ -124,8 +122,7 @@ describe('a value of the wrong type fails', () => {
     );
     const { models } = compileDecisions([{ path: 'rules/fees.dmn', content: Buffer.from(dmn) }]);
     const decisions = new DecisionDirectory(models, true);
-    const decided = (variables) =>
-      instanceOf(file(task), { decisions }).start({ variables });
+    const decided = (variables) => instanceOf(file(task), { decisions }).start({ variables });
     assert.equal(decided({ fee: 5 }).variables.r, 5);
     assert.equal(decided({}).failureCode, 'SUTRA.CORE.DECISION_FAILED');
   });
@@ -210,10 +207,7 @@ describe('compensation', () => {
       for (const _ of items) instance.answer('n');
       return instance.active;
     };
-    assert.deepEqual(
-      [handlers([1, 2]), handlers([])],
-      [['nUndo'], ['nUndo']],
-    );
+    assert.deepEqual([handlers([1, 2]), handlers([])], [['nUndo'], ['nUndo']]);
   });
 
   test('runs the handlers inside each run of a sub-process, beside its own', () => {
@@ -240,8 +234,8 @@ describe('compensation', () => {
   test('continues after a migration between the runs of a loop', () => {
     const model = file(subProcess('n', 'a', loop() + job('a') + undo('a')) + undo('n') + thrown('n'));
     const halfway = between(instanceOf(model).process, instanceOf(model).process)
-        .start({ variables: { items: [1, 2] } })
-        .answer('a');
+      .start({ variables: { items: [1, 2] } })
+      .answer('a');
     const instance = migrated(halfway.answer('a'));
     assert.deepEqual(instance.answer('aUndo').answer('aUndo').answer('nUndo').active, ['z']);
   });

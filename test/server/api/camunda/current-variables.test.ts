@@ -24,19 +24,19 @@ for (const target of anyDatabase()) {
       });
     const put = (key, variables) => api.ok('PUT', `element-instances/${key}/variables`, { variables });
 
-      test('Camunda 7 retries with the corrected value', async () => {
-        const name = 'seven';
-        await deploy(name, seven(name, `${name}Pay`, external(`${name}Pay`)));
-        const id = await client.start(name, { iban: 'bad' });
-        const [task] = await client.take(`${name}Pay`);
-        await client.rest('POST', `external-task/${task.id}/failure`, { workerId: 'w', retries: 0 });
-        await client.rest('POST', `process-instance/${id}/variables`, {
-          modifications: typed({ iban: 'good' }),
-        });
-        await client.rest('PUT', `external-task/${task.id}/retries`, { retries: 1 });
-        const [again] = await client.take(`${name}Pay`);
-        assert.deepEqual([again.id, again.variables.iban.value], [task.id, 'good']);
+    test('Camunda 7 retries with the corrected value', async () => {
+      const name = 'seven';
+      await deploy(name, seven(name, `${name}Pay`, external(`${name}Pay`)));
+      const id = await client.start(name, { iban: 'bad' });
+      const [task] = await client.take(`${name}Pay`);
+      await client.rest('POST', `external-task/${task.id}/failure`, { workerId: 'w', retries: 0 });
+      await client.rest('POST', `process-instance/${id}/variables`, {
+        modifications: typed({ iban: 'good' }),
       });
+      await client.rest('PUT', `external-task/${task.id}/retries`, { retries: 1 });
+      const [again] = await client.take(`${name}Pay`);
+      assert.deepEqual([again.id, again.variables.iban.value], [task.id, 'good']);
+    });
 
     test('input mappings keep their values, and a large variable is replaced too', async () => {
       await deploy(

@@ -121,61 +121,60 @@ function testForms(path, id) {
   });
 }
 
-  describe('the Desktop Modeler', () => {
-    before(async () => {
-      stored = await anyDatabase()[0].createInProcess();
-      engine = await TestEngine.start({
-        database: await stored.open(),
-        env: {
-          SUTRA_COMPAT_CAMUNDA7: 'true',
-          SUTRA_COMPAT_CAMUNDA8: 'true',
-          SUTRA_HTTP_CORS_ORIGINS: 'https://listed.example',
-        },
-      });
-    });
-    after(() => engine.stop().then(() => stored.drop()));
-
-    testButton();
-    testForms(SEVEN, 'seven');
-    testForms(EIGHT, 'eight');
-
-    it('finds and deletes a form by the key of its upload, and keeps the others', async () => {
-      await deploy(EIGHT, form('kept', 'kept'));
-      const { formKey } = (await deploy(EIGHT, form('gone', 'gone'))).deployments[0].form;
-      for (const id of ['kept', 'gone']) await deploy(EIGHT, diagram(id, linking[EIGHT](id)));
-      await newTask('gone');
-      const [task] = (await engine.post('/v2/user-tasks/search', { filter: { processDefinitionId: 'gone' } }))
-        .body.items;
-      assert.equal(task.formKey, formKey);
-      assert.equal((await engine.get(`/v2/user-tasks/${task.userTaskKey}/form`)).body.formKey, formKey);
-      assert.equal((await engine.post(`/v2/resources/${formKey}/deletion`, {})).status, 200);
-      assert.equal(await fieldOf(await newTask('gone')), undefined);
-      assert.equal(await fieldOf(await newTask('kept')), 'kept');
-    });
-
-    it('names the header that a drawn message needs', async () => {
-      const message = `<message id="m" name="paid" ${ZEEBE}><extensionElements><zeebe:subscription correlationKey="=orderId"/></extensionElements></message>`;
-      await deploy(EIGHT, diagram('order', '<receiveTask id="t" messageRef="m"/>', message));
-      await engine.post('/sutra/processes/order/start', { variables: { orderId: 'A' } });
-      const send = (headers) => engine.post('/channels/default/order/paid', { orderId: 'A' }, headers);
-      assert.match(
-        (await send()).body.detail,
-        /Send the key in the header correlation-key or the field correlationKey/,
-      );
-      assert.equal((await send({ 'correlation-key': 'A' })).status, 202);
-    });
-
-    it('keeps the form of an open task across a restart', async () => {
-      await deploy(EIGHT, form('old', 'before'));
-      await deploy(EIGHT, diagram('old', linking[EIGHT]('old')));
-      const task = await newTask('old');
-      await deploy(EIGHT, form('old', 'after'));
-      await engine.stop();
-      engine = await TestEngine.start({ database: await stored.open() });
-      assert.deepEqual([await fieldOf(task), await fieldOf(await newTask('old'))], ['before', 'after']);
+describe('the Desktop Modeler', () => {
+  before(async () => {
+    stored = await anyDatabase()[0].createInProcess();
+    engine = await TestEngine.start({
+      database: await stored.open(),
+      env: {
+        SUTRA_COMPAT_CAMUNDA7: 'true',
+        SUTRA_COMPAT_CAMUNDA8: 'true',
+        SUTRA_HTTP_CORS_ORIGINS: 'https://listed.example',
+      },
     });
   });
-}
+  after(() => engine.stop().then(() => stored.drop()));
+
+  testButton();
+  testForms(SEVEN, 'seven');
+  testForms(EIGHT, 'eight');
+
+  it('finds and deletes a form by the key of its upload, and keeps the others', async () => {
+    await deploy(EIGHT, form('kept', 'kept'));
+    const { formKey } = (await deploy(EIGHT, form('gone', 'gone'))).deployments[0].form;
+    for (const id of ['kept', 'gone']) await deploy(EIGHT, diagram(id, linking[EIGHT](id)));
+    await newTask('gone');
+    const [task] = (await engine.post('/v2/user-tasks/search', { filter: { processDefinitionId: 'gone' } }))
+      .body.items;
+    assert.equal(task.formKey, formKey);
+    assert.equal((await engine.get(`/v2/user-tasks/${task.userTaskKey}/form`)).body.formKey, formKey);
+    assert.equal((await engine.post(`/v2/resources/${formKey}/deletion`, {})).status, 200);
+    assert.equal(await fieldOf(await newTask('gone')), undefined);
+    assert.equal(await fieldOf(await newTask('kept')), 'kept');
+  });
+
+  it('names the header that a drawn message needs', async () => {
+    const message = `<message id="m" name="paid" ${ZEEBE}><extensionElements><zeebe:subscription correlationKey="=orderId"/></extensionElements></message>`;
+    await deploy(EIGHT, diagram('order', '<receiveTask id="t" messageRef="m"/>', message));
+    await engine.post('/sutra/processes/order/start', { variables: { orderId: 'A' } });
+    const send = (headers) => engine.post('/channels/default/order/paid', { orderId: 'A' }, headers);
+    assert.match(
+      (await send()).body.detail,
+      /Send the key in the header correlation-key or the field correlationKey/,
+    );
+    assert.equal((await send({ 'correlation-key': 'A' })).status, 202);
+  });
+
+  it('keeps the form of an open task across a restart', async () => {
+    await deploy(EIGHT, form('old', 'before'));
+    await deploy(EIGHT, diagram('old', linking[EIGHT]('old')));
+    const task = await newTask('old');
+    await deploy(EIGHT, form('old', 'after'));
+    await engine.stop();
+    engine = await TestEngine.start({ database: await stored.open() });
+    assert.deepEqual([await fieldOf(task), await fieldOf(await newTask('old'))], ['before', 'after']);
+  });
+});
 
 it('only the shared module may consist of forms', () => {
   const compile = (module) =>

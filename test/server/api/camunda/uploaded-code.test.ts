@@ -206,7 +206,7 @@ for (const target of testDatabases()) {
     const adding = await rest.post('process-definition/key/add/start', {});
     assert.equal((await rest.fetchTask('add.sum')).processInstanceId, adding.id);
 
-    // Without a topic for code, these settings leave a task listener out, as in release 0.2.0.
+    // Without a topic for code, these settings leave a task listener out.
     const asking = await rest.deploy({ 'ask.bpmn': camundaModel({ asking: listening }) });
     assert.match(JSON.stringify(asking.warnings), /taskListener .* is left out/);
   });

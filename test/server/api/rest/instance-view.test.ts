@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { DecisionDirectory } from '../../../../definitions/dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { rulesOf } from '../../../../definitions/model/rules.ts';
@@ -25,7 +24,7 @@ function processWith(id: string, sensitive: readonly string[]): ProcessDefinitio
     children: [],
     start: [],
     eventSubProcessIds: [],
-    rules: rulesOf(CURRENT_EDITION),
+    rules: rulesOf(),
     variables: new Map(variables.map((variable) => [variable.name, variable])),
   };
 }

@@ -3,7 +3,6 @@ import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { Temporal } from '../../../../definitions/data/values/value.ts';
 import { DecisionDirectory } from '../../../../definitions/dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { rulesOf } from '../../../../definitions/model/rules.ts';
 import { RemovedTenants } from '../../../../engine/deployments/removed-tenants.ts';
@@ -69,7 +68,7 @@ const model: PackageModel = {
         children: [],
         start: [],
         eventSubProcessIds: [],
-        rules: rulesOf(CURRENT_EDITION),
+        rules: rulesOf(),
         variables: new Map([
           ['card', { name: 'card', type: null, isSensitive: true, isTransient: false }],
           ['amount', { name: 'amount', type: 'number', isSensitive: false, isTransient: false }],

@@ -11,7 +11,6 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data
 import { shown } from '../../../../data/xml/shown.ts';
 import { filled } from '../../../../data/xml/source-text.ts';
 import { DecisionDirectory } from '../../../../dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../../../../edition.ts';
 import { rulesOf } from '../../../../model/rules.ts';
 import { isDocumentation, StructureCheck } from '../../../bpmn/check/structure.ts';
 import { Expressions } from '../../../bpmn/expressions.ts';
@@ -76,7 +75,7 @@ function contextOf(document: XmlDocument): ReadContext {
     roots: new Map(roots),
     decisions: DecisionDirectory.empty,
     templates: TemplateDirectory.unknown,
-    rules: rulesOf(CURRENT_EDITION),
+    rules: rulesOf(),
     isOriginalFormat: false,
   };
 }

@@ -19,15 +19,14 @@ const refusal = ({ status, body }) => `${status} ${body?.detail}`;
 
 for (const target of anyDatabase()) {
   describe(`operations of Camunda 8 on ${target.name}`, () => {
-    let database, engine, earlier, api;
+    let database, engine, api;
     before(async () => {
       database = await target.open();
       engine = await startCamunda8(database);
-      earlier = await startCamunda8(database);
       api = requestsTo(engine);
     });
     after(async () => {
-      await Promise.all([engine.stop(), earlier.stop()]);
+      await engine.stop();
       await database.close();
     });
 
@@ -262,16 +261,6 @@ for (const target of anyDatabase()) {
       assert.deepEqual(done, { ...open, state: 'COMPLETED' });
       assert.ok(completionDate >= open.creationDate);
       assert.equal((await api.send('POST', `user-tasks/${open.userTaskKey}/completion`)).status, 404);
-
-      const found = await Promise.all(
-        [{}, { state: 'COMPLETED' }].map((filter) =>
-          requestsTo(earlier).search('user-tasks', { processDefinitionId: 'human', ...filter }),
-        ),
-      );
-      assert.deepEqual(
-        found.flat().map(({ state }) => state),
-        ['CREATED', 'COMPLETED'],
-      );
 
       await database.knex('instance').where({ process_id: 'human', status: 'completed' }).delete();
       await purgeEndedUserTasks(database, 0, 100);

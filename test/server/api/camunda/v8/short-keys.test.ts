@@ -36,11 +36,17 @@ for (const target of anyDatabase()) {
       const { id: taskId, deployment_id: deploymentId } = await database.knex('external_task').first();
       const [long, longDefinition] = [keyOf(instanceId), definitionKeyOf({ deploymentId, index: 1 })];
       assert.deepEqual([fits(long), fits(longDefinition)], [false, false]);
-      const { processInstanceKey: short, processDefinitionKey } = await api.ok('GET', `process-instances/${long}`);
+      const { processInstanceKey: short, processDefinitionKey } = await api.ok(
+        'GET',
+        `process-instances/${long}`,
+      );
       assert.ok(fits(short) && fits(processDefinitionKey));
       await other.jobs('early-job');
       await api.complete({ jobKey: keyOf(taskId) });
-      const [task] = await api.search('user-tasks', { processInstanceKey: long, processDefinitionKey: longDefinition });
+      const [task] = await api.search('user-tasks', {
+        processInstanceKey: long,
+        processDefinitionKey: longDefinition,
+      });
       assert.equal(task.processInstanceKey, short);
       const started = await api.ok('POST', 'process-instances', { processDefinitionKey: longDefinition });
       assert.equal(started.processDefinitionKey, processDefinitionKey);
@@ -96,10 +102,7 @@ for (const target of anyDatabase()) {
       const topology = async ({ url }, agent) =>
         (await (await fetch(`${url}/v2/topology`, { headers: { 'user-agent': agent } })).json()).clusterId;
       assert.deepEqual(
-        [
-          await topology(current, 'python-httpx/0.28.1'),
-          await topology(current, 'node'),
-        ],
+        [await topology(current, 'python-httpx/0.28.1'), await topology(current, 'node')],
         [null, undefined],
       );
     });

@@ -5,6 +5,7 @@ import { camundaDmn, labelled } from '../../../../support/camunda-decisions.ts';
 import { anyDatabase } from '../../../../support/database.ts';
 import { eventually } from '../../../../support/eventually.ts';
 import { eight, job } from '../small-models.ts';
+import { CamundaRest } from '../v7/engine-rest.ts';
 import { startCamunda8 } from './fixture.ts';
 import { requestsTo, userTask } from './requests.ts';
 
@@ -133,9 +134,9 @@ for (const target of anyDatabase()) {
     });
 
     test('a package that records no versions has the number of its deployment, from which an upload counts on', async () => {
-      const camunda7 = clientOf(engines[0]);
-      await camunda7.upload({ ...model('o', 'o1'), ...model('q', 'q1') });
-      await camunda7.upload(model('o', 'o2'));
+      const camunda7 = new CamundaRest(engines[0]);
+      await camunda7.deploy({ ...model('o', 'o1'), ...model('q', 'q1') });
+      await camunda7.deploy(model('o', 'o2'));
       assert.equal((await startVersion('o', 1)).status, 400);
       const counted = await listed('q');
       assert.deepEqual(
