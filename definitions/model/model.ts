@@ -7,7 +7,6 @@
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
-import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
@@ -37,8 +36,6 @@ export interface ProcessDefinition extends Signature {
   readonly name: string | null;
   /** A call can be bound to this tag. If it is absent, the package's version stands for it. */
   readonly versionTag?: string;
-  /** A process has the edition of its package. If this is absent, the current one applies. */
-  readonly edition?: Edition;
   readonly rules: Rules;
   /** The process's file was made for Camunda 7 or one of its forks. This is for lint; the engine asks `rules`. */
   readonly isCamunda7?: true;

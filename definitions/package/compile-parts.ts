@@ -2,7 +2,6 @@
 import type { Steps } from '../../base/steps.ts';
 import { decisionSteps, readDecisionFiles, type CompiledDecisions } from '../dmn/decisions.ts';
 import { LazyDecisions } from '../dmn/lazy-decisions.ts';
-import type { Edition } from '../edition.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { readForms, type FormsReading } from '../notations/forms/read-forms.ts';
 import { bpmnSteps, type BpmnOptions } from './compile/compile-bpmn.ts';
@@ -12,7 +11,6 @@ import { isFlow, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
 
 interface Terms {
-  readonly edition: Edition;
   readonly isOriginalFormat: boolean;
   readonly maxExpressionLength: number;
 }

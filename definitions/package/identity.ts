@@ -7,7 +7,6 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { fillForm, form, required, type FormRules } from '../notations/yaml/forms.ts';
@@ -68,8 +67,6 @@ const format: YamlFormat = {
 
 export interface IdentityReading {
   readonly identity: PackageIdentity | null;
-  /** The key `edition` of `package.yaml`. */
-  readonly namedEdition?: Edition | undefined;
   /** These options say how the models of other engines are read. */
   readonly allowed: TranslateOptions;
   /** `deployed-with` maps the path of each file that was carried over to the id of its original deployment. */
@@ -135,9 +132,8 @@ function readLabels(file: PackageFile, folderName: string | undefined): Identity
     null,
   );
   checkCodeChannel(root);
-  const { labels, edition, environment, engine, searchable, retention, versions } = root.values;
+  const { labels, environment, engine, searchable, retention, versions } = root.values;
   const reading = {
-    namedEdition: edition ?? undefined,
     allowed: translateOptionsOf(root.values),
     deployedWith: root.values['deployed-with'] ?? new Map<string, string>(),
     environment: new Set(environment?.keys()),

@@ -12,7 +12,7 @@ import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.t
 import { checkNoticeChannel } from '../checks/notice-channel.ts';
 import { checkSignatures } from '../checks/types/check-signatures.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
@@ -71,8 +71,6 @@ export interface CompileOptions {
   readonly ceilings?: TaskCeilings;
   /** The files are those that this stored deployment runs. They may differ from those whose hash is its id. */
   readonly storedId?: string;
-  /** The edition of a stored deployment, unless its package names one. Default: the current one. */
-  readonly edition?: Edition;
   /** Findings name elements by their ids, because lint compares them before it rewords them. */
   readonly keepsIds?: true;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
@@ -118,28 +116,22 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const labels = readIdentity(files, options.folderName);
-  const edition = CURRENT_EDITION;
-  const { model, findings } = yield* compileUnder(edition, files, labels, options);
+  const { model, findings } = yield* compileFiles(files, options);
   const marked = markAdvice(findings);
   const keepsIds = options.keepsIds ?? options.parts?.isStored;
   return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files) };
 }
 
-function* compileUnder(
-  edition: Edition,
-  files: readonly PackageFile[],
-  labels: IdentityReading,
-  options: CompileOptions,
-): Steps<CompiledPackage> {
+function* compileFiles(files: readonly PackageFile[], options: CompileOptions): Steps<CompiledPackage> {
   const { maxExpressionLength = Infinity, isGenerated = false, parts } = options;
+  const labels = readIdentity(files, options.folderName);
   const stores = readStores(files);
   const layout = layOut(stores.others);
   const reading = channelsOf(layout.channels, labels, options.ceilings);
   const findings = [...layout.findings, ...labels.findings, ...stores.findings, ...reading.findings];
 
   const { identity, isOriginalFormat } = labels;
-  const terms = { edition, isOriginalFormat, maxExpressionLength };
+  const terms = { isOriginalFormat, maxExpressionLength };
   const schemas = yield* readCodecFolders(layout, reading.channels, isOriginalFormat, parts);
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
@@ -170,7 +162,7 @@ function* compileUnder(
   const model: PackageModel = {
     identity,
     deploymentId: options.storedId ?? deploymentIdOf(allFiles),
-    edition,
+    edition: CURRENT_EDITION,
     channels,
     channelRequests: distinctRequests(found.channelRequests),
     ...sharedOptionsOf(reading),

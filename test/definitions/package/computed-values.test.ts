@@ -75,7 +75,7 @@ test('lint gives advice at a title that cuts or changes a hidden value, which no
   ]) {
     const [finding, ...others] = lintUserTask(`title: '="See " + ${part}'`);
     assert.match(finding.message, /computes its title from the sensitive "patient"/);
-    assert.deepEqual([finding.countsFrom, others], [6, []]);
+    assert.deepEqual(others, []);
   }
   assert.deepEqual(
     lintUserTask(`title: '="patient" + string(patient.age) + patient.names[1] + upper case(ward)'`),

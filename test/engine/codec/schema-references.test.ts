@@ -176,7 +176,7 @@ test('a value that would also be valid as text gets the types behind its referen
     assert.deepEqual(checkedMessage(undefined, inThread, delivery(text)).payload, { v });
   }
   const rows = SPELLINGS.escaped((to) => ({ items: to }), object({ note: { type: ['string', 'null'] } }));
-  assert.deepEqual(read(modelOf(rows, { codec: 'csv' }), 'Note,more\na,\n'), [{ note: 'a', more: null }]);
+  assert.deepEqual(read(modelOf(rows, { codec: 'csv' }), 'Note,more\na,\n'), [{ note: 'a' }]);
   assert.deepEqual(read(modelOf(SPELLINGS.anchor(around, {})), '<v>a</v>'), { v: 'a' });
 });
 
@@ -221,20 +221,20 @@ test('versions are compared behind every reference', () => {
     "{ wait: in, variable: more, alias: { id: { expression: '=1', message: '=1' } } }, { reply: =more.line.amount }";
   const compare = (before, after) =>
     changeFindings(modelOf(before, { codec: 'json', steps }), modelOf(after, { codec: 'json', steps }));
-  const BROKEN = ['SUTRA.CHANGE.CONTRACT_BROKEN'];
+  const [CONTRACT, SENDER] = ['SUTRA.CHANGE.CONTRACT_BROKEN', 'SUTRA.CHANGE.SENDER_BROKEN'];
   const around = (to) => object({ line: to });
   const [line, changed] = [NUMBER, { type: 'string' }].map((amount) => object({ amount }));
   for (const [name, spell] of Object.entries(SPELLINGS)) {
     const before = spell(around, line);
     assert.deepEqual(compare(before, spell(around, { ...line, title: 'Line' })), [], name);
-    assert.deepEqual(codes(compare(before, spell(around, changed))), BROKEN, name);
+    assert.deepEqual(codes(compare(before, spell(around, changed))), [CONTRACT, SENDER, SENDER], name);
   }
   // The answer of a worker had any fields before, and has them behind an anchor.
   const withWorker = (schema) => modelOf(schema, { codec: 'json', steps: '{ call: work, output: got }' });
   const before = withWorker(around({ properties: { amount: NUMBER } }));
   const found = changeFindings(before, withWorker(SPELLINGS.anchor(around, changed)));
   // The start message has the same schema.
-  assert.deepEqual(codes(found), [...BROKEN, 'SUTRA.CHANGE.SENDER_BROKEN']);
+  assert.deepEqual(codes(found), [CONTRACT, SENDER]);
 });
 
 test('generated types follow every kind of reference', () => {

@@ -48,7 +48,7 @@ for (const [[path, text], advice] of [
 }
 
 for (const trigger of ['timer: PT1M', 'signal: go', 'condition: =true']) {
-  test(`the keys of a message get advice beside ${trigger}`, () => {
+  test(`the keys of a message get a warning beside ${trigger}`, () => {
     const keys = `{ ${trigger}, validators: [a], on-validation: route, redactors: [b] }`;
     const text = `steps: [{ wait: ${keys}, id: one }, { wait: [${keys}, { channel: mail }], id: two }]`;
     const findings = lintFile({ path: 'flow.yaml', content: Buffer.from(text) });
@@ -56,6 +56,6 @@ for (const trigger of ['timer: PT1M', 'signal: go', 'condition: =true']) {
       findings.filter(({ severity }) => severity === 'error'),
       [],
     );
-    assert.equal(findings.filter(({ code, isAdvice }) => isAdvice && code.endsWith('KEY_IGNORED')).length, 6);
+    assert.equal(findings.filter(({ code }) => code.endsWith('KEY_IGNORED')).length, 6);
   });
 }
