@@ -1,9 +1,8 @@
-/** No expression makes a list over the limit, from edition 5 on. */
+/** No expression makes a list over the limit. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileExpression, defaultCostLimits, TurnBudget } from '../../../definitions/feel.ts';
 import { builtinsOf } from '../../../definitions/feel/dialect.ts';
-import { rulesOf } from '../../../definitions/model/rules.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import { script, start } from '../../support/model-builder.ts';
 import { processModel } from '../../support/process-model.ts';
@@ -23,8 +22,8 @@ const variables = {
   two: 2,
 };
 
-function lengthOf(text: string, dialect: 'standard' | 'camunda', limitsEveryList: boolean) {
-  const budget = Object.assign(new TurnBudget(0, costLimits), { limitsEveryList });
+function lengthOf(text: string, dialect: 'standard' | 'camunda', listSize = 100) {
+  const budget = new TurnBudget(0, { ...costLimits, listSize });
   try {
     const value = compileExpression(text, dialect).evaluate((name) => variables[name], budget);
     return Array.isArray(value) && !Object.values(variables).includes(value) ? value.length : 0;
@@ -43,33 +42,27 @@ test('no function makes a longer list from any one or two of these values', () =
     const texts = functions
       .flatMap((name) => argumentLists.map((given) => `${name}(${given})`))
       .concat(operators);
-    const overLimit = texts.filter((text) => lengthOf(text, dialect, false) > 100);
+    const overLimit = texts.filter((text) => lengthOf(text, dialect, 1000) > 100);
     assert.ok(overLimit.includes('concatenate(a, b)') && overLimit.includes('flatten(nested)'));
     assert.deepEqual(
-      overLimit.filter((text) => lengthOf(text, dialect, true) > 100),
+      overLimit.filter((text) => lengthOf(text, dialect) > 100),
       [],
     );
   }
 });
 
 test('a union counts equal elements once', () => {
-  assert.equal(lengthOf('union(a, a, a)', 'standard', true), 70);
+  assert.equal(lengthOf('union(a, a, a)', 'standard'), 70);
 });
 
-for (const [edition, status] of [
-  [4, 'completed'],
-  [5, 'failed'],
-] as const) {
-  test(`an instance that concatenates too much is ${status} under edition ${edition}`, () => {
-    const model = processModel('p', [start('s'), script('x', '{all: concatenate(a, b)}')], ['s -> x']);
-    const process = { ...model, rules: rulesOf() };
-    const stimulus = new Instance(process).startStimulus({ variables });
-    const result = advance(process, null, stimulus, {
-      instanceId: 'i',
-      deploymentId: 'd',
-      nowMs: 0,
-      costLimits,
-    });
-    assert.equal(result.snapshot.status, status);
+test('an instance that concatenates too much fails', () => {
+  const process = processModel('p', [start('s'), script('x', '{all: concatenate(a, b)}')], ['s -> x']);
+  const stimulus = new Instance(process).startStimulus({ variables });
+  const result = advance(process, null, stimulus, {
+    instanceId: 'i',
+    deploymentId: 'd',
+    nowMs: 0,
+    costLimits,
   });
-}
+  assert.equal(result.snapshot.status, 'failed');
+});

@@ -115,10 +115,8 @@ test('a cancellation doubts the undo steps of an earlier deployment that can no 
   assert.equal(detail.undoStepsInDoubt, 'any of the deployment dep-1');
 });
 
-test('such a warning refuses a strict migration only from edition 6 on', () => {
+test('such a warning refuses a strict migration', () => {
   const strict = { ...migration(), isStrict: true };
-  assert.match(warningsOf(begun(closed(a), open(a)).mustAdvance(strict)), LOST);
-  const settings = { labels: { tenant: 't', module: 'm', version: '2' }, edition: 6 };
-  const [{ message }] = reasonsAgainst(begun(closed(a), { ...open(a), 'package.yaml': settings }), strict);
+  const [{ message }] = reasonsAgainst(begun(closed(a), open(a)), strict);
   assert.match(message, LOST);
 });

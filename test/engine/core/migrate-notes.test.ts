@@ -28,7 +28,7 @@ function model(flows) {
     JSON.stringify({ steps }),
   ]);
   return modelOf({
-    'package.yaml': 'labels: { tenant: test, module: shop, version: "1" }\nedition: 6',
+    'package.yaml': 'labels: { tenant: test, module: shop, version: "1" }',
     'channels.yaml': 'channels: [{ name: check, transport: pull }, { name: charge, transport: pull }]',
     ...Object.fromEntries(texts),
   });

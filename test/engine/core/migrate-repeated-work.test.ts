@@ -20,22 +20,22 @@ const saga = {
 };
 const each = (...steps) => ({ id: 'each', 'for-each': 'item', in: '=[1, 2]', 'at-once': 1, steps });
 
-function model(flows, edition) {
+function model(flows) {
   const texts = Object.entries(Array.isArray(flows) ? { order: flows } : flows).map(([name, steps]) => [
     `flows/${name}.yaml`,
     JSON.stringify({ steps }),
   ]);
   const channels = ['check', 'charge', 'mail'].map((name) => ({ name, transport: 'pull' }));
   return modelOf({
-    'package.yaml': `labels: { tenant: test, module: shop, version: "1" }\nedition: ${edition}`,
+    'package.yaml': `labels: { tenant: test, module: shop, version: "1" }`,
     'channels.yaml': JSON.stringify({ channels }),
     ...Object.fromEntries(texts),
   });
 }
 
 /** Runs an instance of the first version up to its review. */
-function atReview(versions, edition = 6) {
-  const models = versions.map((flows) => model(flows, edition));
+function atReview(versions) {
+  const models = versions.map(model);
   const ids = [DEPLOYMENT_ID, NEXT_ID, 'dep-3'];
   const calls = new CallTargets(new Map(models.map((version, index) => [ids[index], version])), [], 100);
   const instance = new Instance(models[0].processes.get('order'), { calls });
@@ -120,7 +120,7 @@ for (const [name, [old, next, ...expected]] of Object.entries(changes))
     );
   });
 
-test('a strict migration is refused only in edition 6', () => {
+test('a strict migration is refused', () => {
   const versions = [
     [charge, review],
     [review, charge],
@@ -128,7 +128,6 @@ test('a strict migration is refused only in edition 6', () => {
   const strict = { ...migration(), isStrict: true };
   const [reason] = reasonsAgainst(atReview(versions), strict);
   assert.equal(reason.elementId, 'charge');
-  assert.deepEqual(atReview(versions, 5).mustAdvance(strict).history('migrationWarning'), ['charge']);
 });
 
 for (const [name, between, last, expected] of [

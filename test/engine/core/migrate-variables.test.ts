@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileFlow } from '../../../definitions/package/compile/compile-flow.ts';
-import { between, migrated, reasonsAgainst } from './migration.ts';
+import { between, migrated, migration, reasonsAgainst } from './migration.ts';
 
-function flowOf(steps, edition) {
+function flowOf(steps) {
   const content = new TextEncoder().encode(`steps: [${steps}]`);
-  const { processes, findings } = compileFlow({ path: 'flows/p.yaml', content }, { edition });
+  const { processes, findings } = compileFlow({ path: 'flows/p.yaml', content });
   assert.equal(processes.length, 1, JSON.stringify(findings));
   return processes[0];
 }
@@ -18,12 +18,14 @@ const undoable = (id, expression) =>
   `{ call: ${id}, input: { n: 1 }, output: ${id}, compensate: [${use(expression)}] }`;
 const UNDO = '{ compensate: all }';
 
-function waiting(next, edition, old = HERE) {
-  return between(flowOf(old, edition), flowOf(next, edition)).start({ variables: { lines: [] } });
+function waiting(next, old = HERE) {
+  return between(flowOf(old), flowOf(next)).start({ variables: { lines: [] } });
 }
 
-const missingAfter = ({ lastEffects }) =>
-  lastEffects.filter(({ event }) => event === 'variableMissing').map(({ detail }) => detail.name);
+function missingIn(instance) {
+  const { reasons = [] } = instance.apply(migration());
+  return reasons.map(({ message }) => / reads the variable (\w+), /.exec(message)?.[1] ?? message);
+}
 
 for (const [name, next, expected, old] of [
   ['set by a step that it has passed', `${SET}, ${HERE}, ${use('limit')}`, ['limit']],
@@ -70,20 +72,20 @@ for (const [name, next, expected, old] of [
   ],
 ]) {
   test(`a migration names ${expected.join(' and ') || 'nothing'} for a variable ${name}`, () => {
-    assert.deepEqual(missingAfter(migrated(waiting(next, 4, old))), expected);
+    assert.deepEqual(missingIn(waiting(next, old)), expected);
   });
 }
 
 test('a migration names a variable that the undo steps of a finished call now read', () => {
   const steps = (expression) => `${undoable('book', expression)}, ${HERE}, ${UNDO}`;
-  const instance = waiting(`${SET}, ${steps('book + limit')}`, 4, steps('book')).answer('call-book');
-  assert.deepEqual(missingAfter(migrated(instance)), ['limit']);
+  const instance = waiting(`${SET}, ${steps('book + limit')}`, steps('book')).answer('call-book');
+  assert.deepEqual(missingIn(instance), ['limit']);
 });
 
-test('under edition 5 the migration is refused until an operator has set the variable', () => {
-  const instance = waiting(`${SET}, ${HERE}, ${use('limit')}`, 5);
+test('the migration is refused until an operator has set the variable', () => {
+  const instance = waiting(`${SET}, ${HERE}, ${use('limit')}`);
   const [{ message }, ...others] = reasonsAgainst(instance);
   assert.match(message, /^call-use reads the variable limit, /);
   assert.deepEqual(others, []);
-  assert.deepEqual(missingAfter(migrated(instance.set({ limit: null }))), []);
+  migrated(instance.set({ limit: null }));
 });

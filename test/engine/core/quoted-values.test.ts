@@ -11,9 +11,7 @@ import { call, flowFile, oneByOne, set } from '../../definitions/notations/flows
 import { Instance } from './instance.ts';
 
 function started(steps, flags, variables) {
-  const [plain] = compileFlow(flowFile(steps, { account: { sensitive: true, ...flags } }), {
-    edition: 5,
-  }).processes;
+  const [plain] = compileFlow(flowFile(steps, { account: { sensitive: true, ...flags } })).processes;
   const process = withSensitiveNames(new Map([['p', plain]])).get('p');
   const instance = new Instance(process).start({ variables });
   return { instance, shown: () => JSON.stringify(snapshotView(instance.snapshot, () => process)) };

@@ -12,16 +12,16 @@ export const saga = (...steps) => ({
   'on-error': { steps: [undoAll('undo')] },
 });
 
-export function sagaFiles(steps, edition = 5, version = 1) {
+export function sagaFiles(steps, version = 1) {
   return {
-    'package.yaml': `labels: { tenant: test, module: main, version: '${version}' }\nedition: ${edition}`,
+    'package.yaml': `labels: { tenant: test, module: main, version: '${version}' }`,
     'channels.yaml': 'channels: [{ name: work, transport: pull }]',
     'flows/order.yaml': JSON.stringify({ steps }),
   };
 }
 
-export function sagaProcess(steps, edition = 5) {
-  const files = Object.entries(sagaFiles(steps, edition));
+export function sagaProcess(steps) {
+  const files = Object.entries(sagaFiles(steps));
   const { model, findings } = compilePackage(
     files.map(([path, text]) => ({ path, content: Buffer.from(text) })),
   );

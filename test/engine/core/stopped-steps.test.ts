@@ -1,7 +1,6 @@
 /** A step that fails after its answer keeps that answer: a retry judges it again, and an interruption owes its undo steps. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { rulesOf } from '../../../definitions/model/rules.ts';
 import { encodeSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
 import { callsOf, instanceOf, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
@@ -12,16 +11,8 @@ import { withTinySizes } from '../../support/tiny-storage.ts';
 import { inbound, Instance } from './instance.ts';
 import { migration, NEXT_ID } from './migration.ts';
 
-const strict = (flows) => ({
-  'package.yaml': {
-    labels: { tenant: 't', module: 'm', version: '1' },
-    edition: 5,
-    'strict-conditions': true,
-  },
-  ...flows,
-});
 const started = (steps, flows = {}, options = {}) =>
-  new Run(strict({ main: { steps }, ...flows }), {}, options).start();
+  new Run({ main: { steps }, ...flows }, {}, options).start();
 const risky = (step, when = '=a.risk > 80') => ({ ...step, throws: [{ code: 'RISKY', when }] });
 const charge = risky(undoable('a'));
 const refund = (of) => ({ compensate: [{ call: 'work', id: 'una', input: { of } }] });
@@ -183,7 +174,7 @@ test('a step whose transient answer is gone is not judged by null, and its undo 
     const steps = [
       { ...saga({ ...undoable('a', '="order"'), throws: rules }, call('ship')), 'on-error': undefined },
     ];
-    const run = new Run(strict({ main: { variables: { a: { transient: true } }, steps } })).start();
+    const run = new Run({ main: { variables: { a: { transient: true } }, steps } }).start();
     return failed(run.answer('a', { status, pin: 'PIN-1' }));
   };
   const retried = (status) => failed(failed(stopped(status).retry()).retry());
@@ -209,7 +200,7 @@ const unnamed = (when) => ({
 });
 
 test('a retry sees the headers and an answer that no variable has taken, and then they are gone', () => {
-  const run = new Run(strict({ main: unnamed('=risk + number(header.extra, null, null) > limit') })).start();
+  const run = new Run({ main: unnamed('=risk + number(header.extra, null, null) > limit') }).start();
   failed(answer(run, 'a', inbound({ risk: 50, pin: 'PIN-1' }, { headers: { extra: '40' } })));
   assert.doesNotMatch(encodeSnapshot(run.snapshot), /PIN-1/);
   failed(run.retry()).set({ limit: 80 }).retry();
@@ -219,8 +210,8 @@ test('a retry sees the headers and an answer that no variable has taken, and the
 
 test('an operator corrects a kept answer, and a migrated step reads its other fields', () => {
   const stopped = () => {
-    const run = new Run(strict({ main: unnamed('=risk > 80') }), {
-      [NEXT_ID]: strict({ main: unnamed('=score > 80') }),
+    const run = new Run({ main: unnamed('=risk > 80') }, {
+      [NEXT_ID]: { main: unnamed('=score > 80') },
     });
     return failed(
       answer(run.start(), 'a', inbound({ risk: 'low', score: 5 }, { headers: { cookie: 'C-1' } })),
@@ -256,7 +247,7 @@ for (const [name, [task, finish]] of Object.entries(TASKS))
       ['s -> a', 'late -> all'],
     );
     const stopped = () =>
-      failed(finish(new Instance({ ...model, rules: rulesOf() }).start({ variables })).retry());
+      failed(finish(new Instance(model).start({ variables })).retry());
     assert.equal(stopped().set({ order: {} }).retry().variables.total, 5);
     const run = stopped().fire('late').answer('undo');
     assert.deepEqual([run.status, run.sends.at(-1).body], ['completed', { total: 5 }]);
@@ -271,7 +262,7 @@ for (const [name, output] of [
     const mappings = ['order.paid = true', `ids = append(ids, ${id})`];
     const task = bpmn.looped(bpmn.call('pay', 'work', { output, assign: mappings }), each('n in [1, 2, 3]'));
     const model = processModel('p', [bpmn.start('s'), task], ['s -> pay']);
-    const run = new Instance({ ...model, rules: rulesOf() });
+    const run = new Instance(model);
     run.start({ variables: { a: null, id: null, ids: [], order: 'no context' } });
     for (const [at, { channel, idempotencyKey: key }] of run.allWaits.entries())
       run.mustAdvance({

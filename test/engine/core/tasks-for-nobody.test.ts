@@ -1,23 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { logWarnings } from '../../../engine/commit/log-warnings.ts';
 import { instanceOf } from '../../definitions/notations/flows/flow-package.ts';
-import { collectingLog } from '../../support/engine.ts';
 
-const labelsOf = (edition) => `edition: ${edition}\nlabels: { tenant: t, module: m, version: '1' }`;
+const LABELS = "labels: { tenant: t, module: m, version: '1' }";
 const COMPUTED = 'assignee: =claim.owner, candidate-groups: =claim.groups';
 const FOUR_EYES = 'candidate-users: =claim.managers, excluded-users: =claim.author';
-const started = (edition, settings, claim) =>
+const started = (settings, claim) =>
   instanceOf({
-    'package.yaml': labelsOf(edition),
+    'package.yaml': LABELS,
     'flows/p.yaml': `steps: [{ id: decide, user-task: Decide, ${settings} }]`,
   }).start({ variables: { claim } });
-const warningsOf = (instance) => instance.effects.filter(({ event }) => event === 'taskForNobody');
 
 describe('a user task for nobody', () => {
   for (const claim of [{}, { owner: ' ', groups: '' }, { owner: null, groups: [] }, { groups: [null, ''] }]) {
     it(`raises an incident for ${JSON.stringify(claim)}, which a variable and a retry repair`, () => {
-      const instance = started(6, COMPUTED, claim);
+      const instance = started(COMPUTED, claim);
       assert.deepEqual([instance.failureCode, instance.waits], ['SUTRA.USER_TASK.FOR_NOBODY', []]);
       assert.match(
         instance.snapshot.failure.message,
@@ -29,7 +26,7 @@ describe('a user task for nobody', () => {
   }
 
   it('raises an incident if its only candidate is excluded', () => {
-    const { snapshot } = started(6, FOUR_EYES, { managers: ['ann'], author: 'ann' });
+    const { snapshot } = started(FOUR_EYES, { managers: ['ann'], author: 'ann' });
     assert.match(snapshot.failure.message, /its candidates are all excluded/);
   });
 
@@ -41,27 +38,15 @@ describe('a user task for nobody', () => {
     ['priority: 1', {}],
   ]) {
     it(`is not meant by ${JSON.stringify([settings, claim])}`, () => {
-      for (const instance of [started(6, settings, claim), started(5, settings, claim)])
-        assert.deepEqual([instance.waits, warningsOf(instance)], [['user-task:decide'], []]);
+      assert.deepEqual(started(settings, claim).waits, ['user-task:decide']);
     });
   }
-
-  it('is created in an earlier edition, and logged once', () => {
-    const log = collectingLog();
-    for (const id of ['one', 'two']) {
-      const instance = started(5, COMPUTED, {});
-      assert.deepEqual(instance.waits, ['user-task:decide']);
-      logWarnings({ origin: { id, deploymentId: 'd' }, warnings: warningsOf(instance) }, log);
-    }
-    assert.equal(log.lines.length, 1);
-    assert.match(log.lines[0], /^warn user-task\.for-nobody .*claim\.owner/);
-  });
 
   it('is created in another engine’s dialect', () => {
     const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" targetNamespace="t">
       <process id="p" isExecutable="true"><userTask id="decide" camunda:assignee="\${owner}"/></process></definitions>`;
-    const instance = instanceOf({ 'package.yaml': labelsOf(6), 'bpmn/p.bpmn': model });
+    const instance = instanceOf({ 'package.yaml': LABELS, 'bpmn/p.bpmn': model });
     instance.start({ variables: { owner: null } });
-    assert.deepEqual([instance.waits, warningsOf(instance)], [['user-task:decide'], []]);
+    assert.deepEqual(instance.waits, ['user-task:decide']);
   });
 });

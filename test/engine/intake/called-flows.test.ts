@@ -6,8 +6,7 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
 const IBAN = 'DE02120300000000202051';
-const labels = (module, version) =>
-  `labels: { tenant: test, module: ${module}, version: '${version}' }\nedition: 5`;
+const labels = (module, version) => `labels: { tenant: test, module: ${module}, version: '${version}' }`;
 const bank = (version) => ({
   'package.yaml': labels('bank', version),
   'channels.yaml': 'channels: [{ name: charge, transport: pull }, { name: refund, transport: pull }]',

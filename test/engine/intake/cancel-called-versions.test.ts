@@ -84,7 +84,7 @@ for (const target of testDatabases()) {
 
     const deploy = (module, flows, files = {}) =>
       api.deploy({
-        'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: '${++version}' }\nedition: 6`,
+        'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: '${++version}' }`,
         'channels.yaml': 'channels: [{ name: work, transport: pull }]',
         ...files,
         ...Object.fromEntries(

@@ -19,7 +19,7 @@ const STEPS = [call('charge', undefined, { output: 'payment', compensate: undoSt
 function shopFiles(name, version, signature, more = []) {
   const work = (id) => ({ call: name, id, input: 'none' });
   const files = {
-    'package.yaml': { labels: { tenant: 'acme', module: name, version }, edition: 5 },
+    'package.yaml': { labels: { tenant: 'acme', module: name, version } },
     'channels.yaml': { channels: [{ name, transport: 'pull' }] },
     [`flows/${name}.yaml`]: { steps: [{ flow: `${name}-pay` }, ...more, { 'user-task': 'Ship' }] },
     [`flows/${name}-pay.yaml`]: {

@@ -21,10 +21,7 @@ const OVERDUE_AT = new Date(Date.now() - 3 * 3_600_000).toISOString();
 const NEW_YEAR = '2024-01-01T00:00:00Z';
 const pay = (name, at = '""') => `{ call: pay, input: { label: '="${name} " + ${at}' } }`;
 
-const packageOf = (
-  flows,
-  { tenant = 'acme', version = '1', keys = 'edition: 5\nstable-keys: true' } = {},
-) => ({
+const packageOf = (flows, { tenant = 'acme', version = '1', keys = '' } = {}) => ({
   'package.yaml': `${keys}\nlabels: { tenant: ${tenant}, module: m, version: '${version}' }`,
   'channels.yaml': `channels:
   - { name: pay, transport: pull }
@@ -115,16 +112,16 @@ for (const target of postgresqlOnly()) {
 
     it('have the same keys after a restore, whatever their cause, and no two share one', async () => {
       const database = await create();
-      const tenants = { acme: undefined, zeta: 'edition: 6' };
+      const tenants = ['acme', 'zeta'];
       const first = await start(database);
-      for (const [tenant, keys] of Object.entries(tenants)) {
-        await first.deploy(packageOf({ order: EVERY_CAUSE.order }, { tenant, keys, version: '0' }));
+      for (const tenant of tenants) {
+        await first.deploy(packageOf({ order: EVERY_CAUSE.order }, { tenant, version: '0' }));
         await first.post(`/sutra/processes/order/start?tenant=${tenant}`, {});
       }
       const held = await start(database, true);
       const [{ role }] = await sql(held, 'SELECT current_user::text AS role');
-      for (const [tenant, keys] of Object.entries(tenants)) {
-        await held.deploy(packageOf(EVERY_CAUSE, { tenant, keys }));
+      for (const tenant of tenants) {
+        await held.deploy(packageOf(EVERY_CAUSE, { tenant }));
         const signal = { tenant, name: 'news', payload: { at: 'outside' }, idempotencyKey: null };
         await throwSignal(held.engine.database, signal);
         await sql(held, `SELECT sutra_grant('${role}', 'message', '${tenant}/m/orders')`);
@@ -253,7 +250,7 @@ for (const target of postgresqlOnly()) {
       const held = await start(database, true);
       const nightly = `{ start: ${YEARLY} }, { call: pay, input: none, response: answers }`;
       await held.deploy(packageOf({ nightly }));
-      await held.deploy(packageOf({ nightly }, { tenant: 'numbered', keys: 'edition: 5' }));
+      await held.deploy(packageOf({ nightly }, { tenant: 'numbered', keys: 'stable-keys: false' }));
       await makeOverdue(held);
       const engine = await start(database);
       const tasks = [await engine.fetchTask('pay'), await engine.fetchTask('pay')];

@@ -1,4 +1,4 @@
-/** Under edition 5, an interrupting timer or message around a failed step still fires. */
+/** An interrupting timer or message around a failed step still fires. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
@@ -27,9 +27,9 @@ const PROCESSES = {
   beside: `<subProcess id="both">${FORK}${flows('fork -> trigger', 'trigger -> fails', 'fork -> charge')}</subProcess>${handled('both', timer('PT1H'))}`,
 };
 
-function filesOf(edition) {
-  const files = packageFiles({
-    module: `edition-${edition}`,
+function filesOf() {
+  return packageFiles({
+    module: 'shop',
     channels: `  - { name: stop, transport: http, ack-mode: on-persist }
   - { name: early-stop, transport: http, ack-mode: on-persist, buffer: PT1H }
   - { name: ranked, transport: pull, task: { priority: payload.ref } }
@@ -37,7 +37,6 @@ function filesOf(edition) {
   - { name: charge, transport: pull, task: { retry: 1 } }`,
     processes: Object.fromEntries(Object.entries(PROCESSES).map(([id, inside]) => [id, VARIABLES + inside])),
   });
-  return { ...files, 'package.yaml': `${files['package.yaml']}edition: ${edition}\n` };
 }
 
 for (const target of testDatabases()) {
@@ -45,12 +44,12 @@ for (const target of testDatabases()) {
     let api;
     before(async () => {
       api = await TestEngine.start({ database: await target.open() });
-      for (const edition of [4, 5]) await api.deploy(filesOf(edition));
+      await api.deploy(filesOf());
     });
     after(() => api.stop());
 
-    async function start(processId, edition = 5) {
-      const path = `/sutra/processes/${processId}/start?module=edition-${edition}`;
+    async function start(processId) {
+      const path = `/sutra/processes/${processId}/start`;
       return (await api.post(path, { variables: { ref: processId } })).body.instanceId;
     }
     const chased = (id) =>
@@ -72,12 +71,12 @@ for (const target of testDatabases()) {
 
     it('can be a message', async () => {
       const id = await start('message');
-      assert.equal((await api.post('/channels/test/edition-5/stop', { ref: 'message' })).status, 202);
+      assert.equal((await api.post('/channels/test/shop/stop', { ref: 'message' })).status, 202);
       assert.deepEqual([(await chased(id)).status, await incidentsOf(id)], ['running', []]);
     });
 
     it('can be a message that has come early', async () => {
-      await api.post('/channels/test/edition-5/early-stop', { ref: 'early' });
+      await api.post('/channels/test/shop/early-stop', { ref: 'early' });
       await eventually(async () => (await api.engine.database.knex('buffer_check')).length === 0);
       assert.equal((await chased(await start('early'))).status, 'running');
     });
@@ -104,10 +103,10 @@ for (const target of testDatabases()) {
       assert.equal((await chased(id)).variables.paid, 'P-1');
     });
 
-    it('waits if it does not interrupt, if the instance is blocked, and under edition 4', async () => {
+    it('waits if it does not interrupt, and if the instance is blocked', async () => {
       const blocked = await start('own');
       await api.post(`/admin/instances/${blocked}/block`, { reason: 'a test' });
-      for (const id of [await start('reminded'), await start('called', 4), blocked]) {
+      for (const id of [await start('reminded'), blocked]) {
         assert.ok((await fire(id)).status >= 400);
         const timers = await api.engine.database.knex('timer').where({ instance_id: id });
         assert.deepEqual(
@@ -115,9 +114,6 @@ for (const target of testDatabases()) {
           [true],
         );
       }
-      await start('message', 4);
-      const { body } = await api.post('/channels/test/edition-4/stop', { ref: 'message' });
-      assert.equal(body.code, 'SUTRA.INBOUND.INSTANCE_FAILED');
     });
   });
 }

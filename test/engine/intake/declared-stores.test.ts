@@ -9,23 +9,16 @@ import { checkedWrite, declared, stampPackage, storePackage } from './store-pack
 
 const CONFLICT = 'SUTRA.CORE.RECORD_UNEXPECTED';
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
-const findingsOf = (files, options) =>
-  compilePackage(
-    Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })),
-    options,
-  )
-    .findings.filter(({ code }) => /STORE|TRANSACTION|EDITION|UNUSED/.test(code))
+const findingsOf = (files) =>
+  compilePackage(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })))
+    .findings.filter(({ code }) => /STORE|TRANSACTION|UNUSED/.test(code))
     .map(({ message }) => message)
     .join('\n');
 
 describe('datastores.yaml', () => {
   const yaml = declared()['datastores.yaml'];
-  it('is read with its migrations, but not by an earlier edition', () => {
+  it('is read with its migrations', () => {
     assert.equal(findingsOf(storePackage(declared())), '');
-    assert.match(
-      findingsOf(storePackage(declared()), { edition: 2 }),
-      /datastores.yaml is not read; edition 5[^]*"unchanged" names a variable/,
-    );
   });
 
   for (const [change, why] of [
@@ -154,15 +147,11 @@ for (const target of postgresqlOnly()) {
       return on.instance(answer.body.instanceId);
     };
 
-    for (const [edition, due] of [
-      [5, '2030-03-05T17:00:00@Europe/Berlin'],
-      [6, '2030-03-05T17:00:00+01:00'],
-    ])
-      it(`gets a time in a zone as ${due} in edition ${edition}`, async () => {
-        await engine.deploy(stampPackage(edition));
-        await engine.post(`/sutra/processes/stamp${edition}/start`, {});
-        assert.deepEqual(JSON.parse((await row('stamp')).store_value), { due });
-      });
+    it('gets a time in a zone with its offset', async () => {
+      await engine.deploy(stampPackage());
+      await engine.post('/sutra/processes/stamp/start', {});
+      assert.deepEqual(JSON.parse((await row('stamp')).store_value), { due: '2030-03-05T17:00:00+01:00' });
+    });
 
     it('is searched by an erasure, which can then remove the record', async () => {
       await set({ 'c-4711': 1 });

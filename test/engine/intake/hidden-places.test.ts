@@ -25,7 +25,7 @@ function filesOf({ tenant, module }): Record<string, string> {
     `variables: { ${fieldOf(tenant, module, id)}: { transient: true } }\nsteps: [${step}]`,
   ];
   return {
-    'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: ${module}, version: '1' }`,
+    'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: '1' }`,
     'channels.yaml': JSON.stringify({ channels }),
     ...Object.fromEntries([
       ...NAMES.map((name) => flow(name, `{ start: ${name}, merge: true }`)),

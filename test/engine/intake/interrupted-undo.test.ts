@@ -17,9 +17,9 @@ for (const target of testDatabases()) {
     });
     after(() => api.stop());
 
-    async function interruptRefund(edition) {
+    async function interruptRefund() {
       await api.deploy({
-        'package.yaml': `labels: { tenant: test, module: main, version: '${edition}' }\nedition: ${edition}`,
+        'package.yaml': `labels: { tenant: test, module: main, version: '1' }`,
         'channels.yaml': 'channels: [{ name: charge, transport: pull }, { name: refund, transport: pull }]',
         'flows/order.yaml': JSON.stringify({ steps }),
       });
@@ -33,12 +33,8 @@ for (const target of testDatabases()) {
     }
     const incidentsOf = async (id) => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;
 
-    it('is named in the history under edition 4', async () => {
-      assert.deepEqual(await incidentsOf(await interruptRefund(4)), []);
-    });
-
-    it('also raises an incident under edition 5, which outlives the instance until a person lets it go', async () => {
-      const id = await interruptRefund(5);
+    it('is named in the history, and raises an incident which outlives the instance until a person lets it go', async () => {
+      const id = await interruptRefund();
       const [{ elementId, message }] = await incidentsOf(id);
       assert.deepEqual([elementId, (await api.instance(id)).status], ['refund', 'completed']);
       const [, number] = /^call (\d+) on refund was to undo an earlier step/.exec(message);

@@ -13,7 +13,7 @@ const ENV = {
 };
 
 /** Each request is booked by a worker, and then answered. One with `isSilent` is answered together with the next. */
-function wallet(module, edition, more = '') {
+function wallet(module, more = '') {
   const flow = `steps:
   - start: redeem
     variable: ask
@@ -33,7 +33,7 @@ function wallet(module, edition, more = '') {
       - { wait: redeem, variable: ask }`;
   const buffer = module === 'unbuffered' ? '' : 'buffer: PT1H, ';
   return {
-    'package.yaml': `labels: { tenant: test, module: ${module}, version: 1.0.0 }\nedition: ${edition}`,
+    'package.yaml': `labels: { tenant: test, module: ${module}, version: 1.0.0 }`,
     'channels.yaml': `channels:
   - { name: redeem, transport: http, bind: POST /${module}, ${buffer}${more}dead-letters: true }
   - { name: book-${module}, transport: pull }`,
@@ -48,8 +48,7 @@ for (const target of testDatabases()) {
     before(async () => {
       store = target.name === 'embedded' ? null : await target.create();
       front = await TestEngine.start({ database: await (store ?? target).open(), env: ENV });
-      for (const [module, edition] of Object.entries({ five: 5, six: 6, unbuffered: 5 }))
-        await front.deploy(wallet(module, edition));
+      for (const module of ['wallet', 'unbuffered']) await front.deploy(wallet(module));
       back = store === null ? front : await TestEngine.start({ database: await store.open(), env: ENV });
     });
     after(async () => {
@@ -83,15 +82,23 @@ for (const target of testDatabases()) {
       };
     }
 
-    it('edition 5 answers 202 at once, and each repetition gets its own reply as long as the key lasts', async () => {
-      const release = await busyWallet('five', 'a');
-      for (const key of ['a1', 'a2']) assert.equal((await redeem('five', 'a', 10, key)).body.buffered, true);
+    /** Sends a request, and returns once it is in the buffer. `answer` resolves when its sender is answered. */
+    async function queue(customer, count, ...rest) {
+      const answer = redeem('wallet', customer, ...rest);
+      await buffered(customer, count);
+      return { answer };
+    }
+
+    it('gives each repetition its own reply as long as the key lasts', async () => {
+      const release = await busyWallet('wallet', 'a');
+      const firsts = [await queue('a', 1, 10, 'a1'), await queue('a', 2, 10, 'a2')];
       await release();
-      await book('five');
-      await book('five');
+      await book('wallet');
+      await book('wallet');
+      await Promise.all(firsts.map(({ answer }) => answer));
       await age('1 hour');
-      assert.deepEqual((await redeem('five', 'a', 10, 'a2')).body, { left: 75 });
-      assert.deepEqual((await redeem('five', 'a', 10, 'a1')).body, { left: 85 });
+      assert.deepEqual((await redeem('wallet', 'a', 10, 'a2')).body, { left: 75 });
+      assert.deepEqual((await redeem('wallet', 'a', 10, 'a1')).body, { left: 85 });
       const rows = await keptRows();
       assert.equal(rows.length, 2);
       assert.ok(rows.every(({ reply }) => !reply.includes('bodyBase64')));
@@ -99,9 +106,10 @@ for (const target of testDatabases()) {
       assert.deepEqual(await keptRows(), []);
     });
 
-    it('gives each buffered sender of any story its own reply, at once or when it asks again', async () => {
+    it('gives each buffered sender of any story its own reply, at once and when it asks again', async () => {
       let storyCount = 0;
-      const play = async (module, amounts) => {
+      const play = async (amounts) => {
+        const module = 'wallet';
         const customer = `story-${(storyCount += 1)}`;
         const ask = (points, index) => redeem(module, customer, points, `${customer} ${index}`);
         const release = await busyWallet(module, customer);
@@ -116,24 +124,29 @@ for (const target of testDatabases()) {
           await book(module);
           left -= points;
           const { body } = await firsts[index];
-          assert.deepEqual(module === 'six' ? body : body.buffered, module === 'six' ? { left } : true);
+          assert.deepEqual(body, { left });
           assert.deepEqual((await ask(points, index)).body, { left });
         }
       };
       const amounts = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 4 });
-      await fc.assert(fc.asyncProperty(fc.constantFrom('five', 'six'), amounts, play), { numRuns: 4 });
+      await fc.assert(fc.asyncProperty(amounts, play), { numRuns: 4 });
       await age('1 year');
     });
 
     it('stores a reply once for all the requests that it answers, and not at all for those without a key', async () => {
-      const release = await busyWallet('five', 'b');
-      for (const key of ['b1', 'b2']) await redeem('five', 'b', 1, key, { isSilent: true });
-      for (const points of [3, 4]) await redeem('five', 'b', points);
+      const release = await busyWallet('wallet', 'b');
+      const firsts = [
+        await queue('b', 1, 1, 'b1', { isSilent: true }),
+        await queue('b', 2, 1, 'b2', { isSilent: true }),
+        await queue('b', 3, 3),
+        await queue('b', 4, 4),
+      ];
       await release();
-      for (let round = 0; round < 4; round += 1) await book('five');
+      for (let round = 0; round < 4; round += 1) await book('wallet');
+      await Promise.all(firsts.map(({ answer }) => answer));
       await age('1 hour');
       for (const key of ['b1', 'b2'])
-        assert.deepEqual((await redeem('five', 'b', 1, key, { isSilent: true })).body, { left: 90 });
+        assert.deepEqual((await redeem('wallet', 'b', 1, key, { isSilent: true })).body, { left: 90 });
       const rows = await keptRows();
       assert.deepEqual([rows.length, rows.filter(({ reply }) => reply !== null).length], [2, 1]);
     });
@@ -171,7 +184,7 @@ for (const target of testDatabases()) {
 
     it("takes a replayed message from SQL for no request, so that the start's sender keeps its reply", async () => {
       await back.deploy({
-        'package.yaml': 'labels: { tenant: test, module: approval, version: 1.0.0 }\nedition: 5',
+        'package.yaml': 'labels: { tenant: test, module: approval, version: 1.0.0 }',
         'channels.yaml': `channels:
   - { name: order, transport: http, bind: POST /order }
   - { name: approve, transport: http, bind: POST /approve }`,
@@ -191,15 +204,15 @@ for (const target of testDatabases()) {
       assert.deepEqual((await ordered).body, { is: 'approved' });
     });
 
-    it('edition 6 holds each sender for its own reply, with a key, without one, and as a repetition', async () => {
-      const release = await busyWallet('six', 'e');
-      const keyed = redeem('six', 'e', 10, 'e1');
+    it('holds each sender for its own reply, with a key, without one, and as a repetition', async () => {
+      const release = await busyWallet('wallet', 'e');
+      const keyed = redeem('wallet', 'e', 10, 'e1');
       await buffered('e', 1);
-      const [repeated, unkeyed] = [redeem('six', 'e', 10, 'e1'), redeem('six', 'e', 20)];
+      const [repeated, unkeyed] = [redeem('wallet', 'e', 10, 'e1'), redeem('wallet', 'e', 20)];
       await buffered('e', 2);
       await release();
-      await book('six');
-      await book('six');
+      await book('wallet');
+      await book('wallet');
       const answers = await Promise.all([keyed, repeated, unkeyed]);
       assert.deepEqual(
         answers.map(({ body, headers }) => [body.left, headers.get('sutra-duplicate')]),
@@ -211,37 +224,39 @@ for (const target of testDatabases()) {
       );
     });
 
-    it('edition 6 holds a sender whose message starts the next instance', async () => {
-      const last = redeem('six', 'f', 100);
-      const task = await back.fetchTask('book-six');
-      const next = redeem('six', 'f', 1);
+    it('holds a sender whose message starts the next instance', async () => {
+      const last = redeem('wallet', 'f', 100);
+      const task = await back.fetchTask('book-wallet');
+      const next = redeem('wallet', 'f', 1);
       await buffered('f', 1);
       await back.complete(task, {});
-      await book('six');
+      await book('wallet');
       assert.deepEqual([(await last).body, (await next).body], [{ left: 0 }, { left: 99 }]);
     });
 
     it('keeps no reply for a buffered message from SQL, and ignores that mark from an HTTP sender', async () => {
-      const release = await busyWallet('five', 'h');
-      await sql(`SELECT sutra_grant(current_user::text, 'message', 'test/five/redeem')`);
-      await sql(`SELECT sutra_send('redeem', '{"customer": "h", "points": 1}', 'h1', module => 'five')`);
+      const release = await busyWallet('wallet', 'h');
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'test/wallet/redeem')`);
+      await sql(`SELECT sutra_send('redeem', '{"customer": "h", "points": 1}', 'h1', module => 'wallet')`);
       await buffered('h', 1);
       const headers = { 'idempotency-key': 'h2', 'sutra-park-unawaited': 'true' };
-      await front.post('/five', { customer: 'h', points: 2 }, headers);
+      const held = front.post('/wallet', { customer: 'h', points: 2 }, headers);
+      await buffered('h', 2);
       await release();
       const earlierCount = (await keptRows()).length;
-      await book('five');
-      await book('five');
-      assert.deepEqual((await redeem('five', 'h', 2, 'h2')).body, { left: 92 });
+      await book('wallet');
+      await book('wallet');
+      assert.deepEqual((await held).body, { left: 92 });
+      assert.deepEqual((await redeem('wallet', 'h', 2, 'h2')).body, { left: 92 });
       assert.equal((await keptRows()).length, earlierCount + 1);
     });
 
-    it('edition 6 does not tell a held sender that its message is lost if a new version changes its key', async () => {
-      for (const replica of [front, back]) await replica.deploy(wallet('rekeyed', 6));
+    it('does not tell a held sender that its message is lost if a new version changes its key', async () => {
+      for (const replica of [front, back]) await replica.deploy(wallet('rekeyed'));
       const release = await busyWallet('rekeyed', 'i');
       const held = redeem('rekeyed', 'i', 95, 'i1');
       await buffered('i', 1);
-      const next = wallet('rekeyed', 6, 'dedup-key: =string(payload.points), ');
+      const next = wallet('rekeyed', 'dedup-key: =string(payload.points), ');
       for (const replica of [front, back]) await replica.deploy(next);
       await release();
       await book('rekeyed');
@@ -250,9 +265,9 @@ for (const target of testDatabases()) {
       assert.deepEqual((await redeem('rekeyed', 'i', 95, 'i1')).body, { left: 0 });
     });
 
-    it('edition 6 tells a held sender that its message was discarded', async () => {
-      const release = await busyWallet('six', 'g');
-      const held = redeem('six', 'g', 10, 'g1');
+    it('tells a held sender that its message was discarded', async () => {
+      const release = await busyWallet('wallet', 'g');
+      const held = redeem('wallet', 'g', 10, 'g1');
       const [{ id }] = await buffered('g', 1);
       await back.call('DELETE', `/admin/buffered-messages/${id}`);
       const { status, body } = await held;
@@ -266,9 +281,9 @@ for (const target of testDatabases()) {
       const env = { SUTRA_HTTP_MAX_HOLD: 'PT0.1S' };
       const engine = await TestEngine.start({ database: await target.open(), env });
       t.after(() => engine.stop());
-      await engine.deploy(wallet('six', 6));
-      await engine.post('/six', { customer: 'a', points: 1 });
-      const { status, body } = await engine.post('/six', { customer: 'a', points: 2 });
+      await engine.deploy(wallet('wallet'));
+      await engine.post('/wallet', { customer: 'a', points: 1 });
+      const { status, body } = await engine.post('/wallet', { customer: 'a', points: 2 });
       assert.deepEqual([status, body.buffered], [202, true]);
       assert.equal((await engine.get('/admin/buffered-messages')).body.messages[0].id, body.messageId);
     });

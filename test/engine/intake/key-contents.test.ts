@@ -1,4 +1,4 @@
-/** A sender's idempotency key that comes again with other content is refused or warned of. A true repeat gets the first answer. */
+/** A sender's idempotency key that comes again with other content is refused. A true repeat gets the first answer. */
 import assert from 'node:assert/strict';
 import { createHmac, randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -14,20 +14,20 @@ import { eventually } from '../../support/eventually.ts';
 const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
 const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
 const UNSURE = `422 ${NOT_COMPARED}`;
-const IGNORED = 'SUTRA.INBOUND.KEY_IGNORED';
+const OTHER = `422 ${REUSED}`;
 const ENV = { HOOK_SECRET: 'a secret of the sender', SUTRA_COMPAT_CAMUNDA7: 'true' };
 
-function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', rows = 'csv' } = {}) {
+function filesOf(tenant, { version = 1, pin = '{ sensitive: true }', rows = 'csv' } = {}) {
   const http = (name, more = '') =>
     `  - { name: ${name}, transport: http, bind: POST /${tenant}/${name}, ack-mode: on-persist, ${more} }`;
   const flow = (name, more = '') => `steps: [{ start: ${name}, variable: got, ${more} }, { end: done }]`;
   return {
-    'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
+    'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
     'channels.yaml': `channels:
 ${[http('pay'), http('open'), http('cards'), http('codes', 'dead-letters: true'), http('copies'), http('top-up', "codec: 'urn:top-up'"), http('early', 'buffer: PT1H')].join('\n')}
 ${http('keyed', 'dedup-key: =payload.id')}
 ${http('rows', `codec: ${rows}`)}
-${http('hook', `auth: { kind: github, reference: 'env:HOOK_SECRET' }${edition < 6 ? '' : ', dedup-key: =payload.id'}`)}
+${http('hook', `auth: { kind: github, reference: 'env:HOOK_SECRET' }, dedup-key: =payload.id`)}
   - { name: ask, transport: http, bind: POST /${tenant}/ask }
   - { name: remind, transport: pull, task: {} }`,
     ...Object.fromEntries(['pay', 'keyed', 'rows', 'hook'].map((name) => [`flows/${name}.yaml`, flow(name)])),
@@ -59,7 +59,7 @@ async function post(engine, path, key, body, more = {}) {
 
 function outcomeOf({ status, body }) {
   if (status >= 400) return `${status} ${body.code}`;
-  return body.warnings?.at(-1).code ?? (body.duplicate ? 'repeat' : 'new');
+  return body.duplicate ? 'repeat' : 'new';
 }
 
 /** Sends the bodies one after the other under one key. */
@@ -71,11 +71,7 @@ async function outcomes(engine, path, key, bodies, headers = {}) {
 
 it('tells two JSON values apart exactly if they differ', () => {
   const contentOf = (text) =>
-    keyContentOf(
-      { key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] },
-      NO_SECRETS,
-      true,
-    );
+    keyContentOf({ key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] }, NO_SECRETS);
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 2 },
@@ -107,105 +103,92 @@ for (const target of testDatabases()) {
       (await engine.engine.database.knex.raw(text, values)).rows;
     before(async () => {
       engine = await TestEngine.start({ database: await target.open(), env: ENV, log });
-      await engine.deploy(filesOf('five', 5));
-      await engine.deploy(filesOf('six', 6));
+      await engine.deploy(filesOf('twin'));
+      await engine.deploy(filesOf('acme'));
     });
     after(() => engine.stop());
 
-    for (const [tenant, other, otherJob] of [
-      ['five', REUSED, 'SUTRA.RUN.INPUT_DIFFERS'],
-      ['six', `422 ${REUSED}`, `422 ${REUSED}`],
-    ]) {
-      it(`compares a message by its value in edition ${tenant}`, async () => {
-        const bodies = [
-          '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
-          '{ "to": "\\u0061", "rate": 123456789012345678901230e-24,\n"amount": 1.00e1 }',
-          '{"amount":999,"rate":0.12345678901234567890123,"to":"a"}',
-          '{"amount":10,"rate":0.12345678901234567890124,"to":"a"}',
-          '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
-        ];
-        const path = `/${tenant}/pay`;
-        assert.deepEqual(await outcomes(engine, path, 'p', bodies), [
+    it('compares a message by its value', async () => {
+      const bodies = [
+        '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
+        '{ "to": "\\u0061", "rate": 123456789012345678901230e-24,\n"amount": 1.00e1 }',
+        '{"amount":999,"rate":0.12345678901234567890123,"to":"a"}',
+        '{"amount":10,"rate":0.12345678901234567890124,"to":"a"}',
+        '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
+      ];
+      const path = '/acme/pay';
+      assert.deepEqual(await outcomes(engine, path, 'p', bodies), ['new', 'repeat', OTHER, OTHER, 'repeat']);
+      assert.deepEqual(await outcomes(engine, path, 'p', [bodies[0]], { 'message-type': 'refund' }), [OTHER]);
+      const lines = log.lines.filter((line) => line.startsWith(`warn key.content-differs {"tenant":"acme"`));
+      assert.equal(lines.length, 3);
+    });
+
+    it('compares starts and signals', async () => {
+      const bodies = [10, 10, 999].map((amount) => ({ variables: { amount } }));
+      for (const path of ['processes/direct/start', 'signals/closed'])
+        assert.deepEqual(await outcomes(engine, `/sutra/${path}?tenant=acme`, 's', bodies), [
           'new',
           'repeat',
-          other,
-          other,
-          'repeat',
+          OTHER,
         ]);
-        assert.deepEqual(await outcomes(engine, path, 'p', [bodies[0]], { 'message-type': 'refund' }), [
-          other,
-        ]);
-        const lines = log.lines.filter((line) =>
-          line.startsWith(`warn key.content-differs {"tenant":"${tenant}"`),
-        );
-        assert.equal(lines.length, 3);
-      });
+    });
 
-      it(`compares starts and signals in edition ${tenant}`, async () => {
-        const bodies = [10, 10, 999].map((amount) => ({ variables: { amount } }));
-        for (const path of ['processes/direct/start', 'signals/closed'])
-          assert.deepEqual(await outcomes(engine, `/sutra/${path}?tenant=${tenant}`, 's', bodies), [
-            'new',
-            'repeat',
-            other,
-          ]);
+    it(`compares a job's input and time`, async () => {
+      const job = (more) => ({
+        tenant: 'acme',
+        module: 'shop',
+        channel: 'remind',
+        input: { to: 'a' },
+        ...more,
       });
+      const delayed = [
+        { delay: 'PT1H' },
+        { delay: 'PT60M' },
+        { delay: 'PT2H' },
+        {},
+        { delay: 'PT1H', input: 1 },
+      ];
+      assert.deepEqual(await outcomes(engine, '/sutra/jobs', 'd', delayed.map(job)), [
+        'new',
+        'repeat',
+        OTHER,
+        OTHER,
+        OTHER,
+      ]);
+      const times = ['2040-06-01T09:00:00Z', '2040-06-01T11:00:00+02:00', '2040-05-01T09:00:00Z'];
+      const timed = times.map((runAt) => job({ runAt }));
+      assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', timed), ['new', 'repeat', OTHER]);
+      await sql('UPDATE run_step SET asked_time = NULL');
+      assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', [timed[0]]), ['repeat']);
+    });
 
-      it(`compares a job's input and time in edition ${tenant}`, async () => {
-        const job = (more) => ({ tenant, module: 'shop', channel: 'remind', input: { to: 'a' }, ...more });
-        const delayed = [
-          { delay: 'PT1H' },
-          { delay: 'PT60M' },
-          { delay: 'PT2H' },
-          {},
-          { delay: 'PT1H', input: 1 },
-        ];
-        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 'd', delayed.map(job)), [
+    it('compares the items of one batch', async () => {
+      const batch = async (route, field, bodies, more = {}) => {
+        const items = bodies.map((body) => ({ idempotencyKey: 'b', body: JSON.stringify(body) }));
+        const { answers } = (await post(engine, `/sutra/${route}/batch`, '', { ...more, [field]: items }))
+          .body;
+        return answers.map(({ status, body }) => outcomeOf({ status, body: JSON.parse(body) }));
+      };
+      const bodies = [1, 2, 1].map((amount) => ({ ref: 'nobody', amount }));
+      for (const channel of ['pay', 'early'])
+        assert.deepEqual(await batch('messages', 'messages', bodies, { path: `/acme/${channel}` }), [
           'new',
+          OTHER,
           'repeat',
-          otherJob,
-          otherJob,
-          otherJob,
         ]);
-        const times = ['2040-06-01T09:00:00Z', '2040-06-01T11:00:00+02:00', '2040-05-01T09:00:00Z'];
-        const timed = times.map((runAt) => job({ runAt }));
-        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', timed), ['new', 'repeat', otherJob]);
-        await sql('UPDATE run_step SET asked_time = NULL');
-        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', [timed[0]]), ['repeat']);
-      });
+      const jobs = bodies.map((input) => ({ tenant: 'acme', module: 'shop', channel: 'remind', input }));
+      assert.deepEqual(await batch('jobs', 'jobs', jobs), ['new', OTHER, 'repeat']);
+    });
 
-      it(`compares the items of one batch in edition ${tenant}`, async () => {
-        const batch = async (route, field, bodies, more = {}) => {
-          const items = bodies.map((body) => ({ idempotencyKey: 'b', body: JSON.stringify(body) }));
-          const { answers } = (await post(engine, `/sutra/${route}/batch`, '', { ...more, [field]: items }))
-            .body;
-          return answers.map(({ status, body }) => outcomeOf({ status, body: JSON.parse(body) }));
-        };
-        const bodies = [1, 2, 1].map((amount) => ({ ref: 'nobody', amount }));
-        for (const channel of ['pay', 'early'])
-          assert.deepEqual(await batch('messages', 'messages', bodies, { path: `/${tenant}/${channel}` }), [
-            'new',
-            other,
-            'repeat',
-          ]);
-        const jobs = bodies.map((input) => ({ tenant, module: 'shop', channel: 'remind', input }));
-        assert.deepEqual(await batch('jobs', 'jobs', jobs), ['new', otherJob, 'repeat']);
-      });
+    it('compares a message while it is buffered, and afterwards', async () => {
+      const [first, changed] = [1, 2].map((amount) => ({ ref: 'r', amount }));
+      const path = '/acme/early';
+      assert.deepEqual(await outcomes(engine, path, 'e', [first, first, changed]), ['new', 'repeat', OTHER]);
+      await engine.ended((await engine.post('/acme/open', { ref: 'r' })).body.instanceId);
+      assert.deepEqual(await outcomes(engine, path, 'e', [first, changed]), ['repeat', OTHER]);
+    });
 
-      it(`compares a message while it is buffered, and afterwards, in edition ${tenant}`, async () => {
-        const [first, changed] = [1, 2].map((amount) => ({ ref: 'r', amount }));
-        const path = `/${tenant}/early`;
-        assert.deepEqual(await outcomes(engine, path, 'e', [first, first, changed]), [
-          'new',
-          'repeat',
-          other,
-        ]);
-        await engine.ended((await engine.post(`/${tenant}/open`, { ref: 'r' })).body.instanceId);
-        assert.deepEqual(await outcomes(engine, path, 'e', [first, changed]), ['repeat', other]);
-      });
-    }
-
-    it('knows the repeat of a Camunda 7 message at a wait in edition 6, and warns where it does not', async () => {
+    it('knows the repeat of a Camunda 7 message at a wait', async () => {
       const send = async (tenantId, key, value, more = {}) => {
         const body = {
           messageName: 'top-up',
@@ -213,12 +196,12 @@ for (const target of testDatabases()) {
           businessKey: 'w',
           processVariables: { amount: { value } },
         };
-        const { status, headers } = await engine.post(
+        const { status } = await engine.post(
           '/engine-rest/message',
           { ...body, ...more },
           { 'idempotency-key': key },
         );
-        return headers.get('sutra-warning')?.split(':')[0] ?? status;
+        return status;
       };
       const found: unknown[] = [];
       for (const [key, amount] of [
@@ -228,45 +211,37 @@ for (const target of testDatabases()) {
         ['b', 10],
         ['b', 999],
       ])
-        found.push(await send('six', key, amount));
+        found.push(await send('acme', key, amount));
       assert.deepEqual(found, [204, 204, 204, 204, 400]);
       const [{ id }] = (await engine.get('/engine-rest/process-instance?businessKey=w')).body;
       assert.equal((await engine.get(`/engine-rest/process-instance/${id}/variables`)).body.amount.value, 11);
-      assert.equal(await send('six', 'by id', 1, { processInstanceId: id }), 204);
-      assert.equal(await send('six', 'c', 1, { all: true, processInstanceId: id }), 400);
+      assert.equal(await send('acme', 'by id', 1, { processInstanceId: id }), 204);
+      assert.equal(await send('acme', 'c', 1, { all: true, processInstanceId: id }), 400);
       assert.equal((await engine.get(`/engine-rest/process-instance/${id}/variables`)).body.amount.value, 12);
-      assert.deepEqual([await send('five', 'a', 1), await send('five', 'a', 1)], [204, IGNORED]);
     });
 
-    it('warns a Camunda 7 client of other content in edition 5', async () => {
-      const start = ['process-definition/key/direct/tenant-id/five/start', {}, 'variables'] as const;
-      for (const [path, more, field] of [
-        start,
-        ['message', { messageName: 'pay', tenantId: 'five' }, 'processVariables'],
+    it('refuses other content from a Camunda 7 client', async () => {
+      for (const [path, more, field, status] of [
+        ['process-definition/key/direct/tenant-id/acme/start', {}, 'variables', 200],
+        ['message', { messageName: 'pay', tenantId: 'acme' }, 'processVariables', 204],
       ] as const) {
-        const send = async (value) =>
-          (
-            await engine.post(
-              `/engine-rest/${path}`,
-              { ...more, [field]: { amount: { value } } },
-              { 'idempotency-key': 'c7' },
-            )
-          ).headers
-            .get('sutra-warning')
-            ?.split(':')[0];
-        assert.deepEqual([await send(10), await send(10), await send(999)], [undefined, undefined, REUSED]);
+        const send = async (value) => {
+          const body = { ...more, [field]: { amount: { value } } };
+          return (await engine.post(`/engine-rest/${path}`, body, { 'idempotency-key': 'c7' })).status;
+        };
+        assert.deepEqual([await send(10), await send(10), await send(999)], [status, status, 400]);
       }
     });
 
-    it('makes dead letters of queued messages and jobs in edition 6, and refuses their replay', async () => {
-      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/pay')`);
-      await sql(`SELECT sutra_grant(current_user::text, 'job', 'six/shop/remind')`);
+    it('makes dead letters of queued messages and jobs, and refuses their replay', async () => {
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'acme/shop/pay')`);
+      await sql(`SELECT sutra_grant(current_user::text, 'job', 'acme/shop/remind')`);
       for (const amount of [1, 1, 2]) {
         const job = { channel: 'remind', input: {}, idempotencyKey: 'q', delay: `PT${amount}H` };
-        await sql(`SELECT sutra_send('pay', ?, 'q', tenant => 'six', module => 'shop')`, [
+        await sql(`SELECT sutra_send('pay', ?, 'q', tenant => 'acme', module => 'shop')`, [
           `{"amount":${amount}}`,
         ]);
-        await sql(`SELECT sutra_enqueue(?, 'six', 'shop')`, [JSON.stringify(job)]);
+        await sql(`SELECT sutra_enqueue(?, 'acme', 'shop')`, [JSON.stringify(job)]);
       }
       await eventually(async () => (await sql('SELECT id FROM send_queue')).length === 0);
       const letters = await sql('SELECT id, kind, code FROM dead_letter ORDER BY kind');
@@ -276,70 +251,58 @@ for (const target of testDatabases()) {
       );
       for (const { id } of letters)
         assert.equal((await engine.post(`/admin/dead-letters/${id}/replay`, {})).body.code, REUSED);
-      assert.deepEqual(await outcomes(engine, '/six/pay', 'q', [{ amount: 1 }]), ['repeat']);
+      assert.deepEqual(await outcomes(engine, '/acme/pay', 'q', [{ amount: 1 }]), ['repeat']);
       await sql(`DELETE FROM inbox WHERE dedup_key = 'q'`);
       assert.equal((await engine.post(`/admin/dead-letters/${letters[1].id}/replay`, {})).body.code, REUSED);
     });
 
     it("compares neither a dedup-key, a webhook's id nor an event's id", async () => {
       const bodies = [1, 2].map((amount) => JSON.stringify({ id: 'same', amount }));
-      assert.deepEqual(await outcomes(engine, '/six/keyed', 'n', bodies), ['new', 'repeat']);
+      assert.deepEqual(await outcomes(engine, '/acme/keyed', 'n', bodies), ['new', 'repeat']);
       for (const [index, body] of bodies.entries()) {
         const signature = `sha256=${createHmac('sha256', ENV.HOOK_SECRET).update(body).digest('hex')}`;
         const signed = { 'x-hub-signature-256': signature, 'x-github-delivery': 'n' };
-        assert.deepEqual(await outcomes(engine, '/five/hook', 'n', [body], signed), [
+        assert.deepEqual(await outcomes(engine, '/acme/hook', 'n', [body], signed), [
           index === 0 ? 'new' : 'repeat',
         ]);
         const event = { 'ce-id': 'n', 'ce-source': '/s', 'ce-type': 't', 'ce-specversion': '1.0' };
         assert.equal(
-          outcomeOf(await engine.post('/six/pay', JSON.parse(body), event)),
+          outcomeOf(await engine.post('/acme/pay', JSON.parse(body), event)),
           index === 0 ? 'new' : 'repeat',
         );
       }
     });
 
-    it('gives the first reply with a warning, which the client prints', async (t) => {
-      const printed = t.mock.method(console, 'error', () => {});
+    it('gives the first reply to a repeat, and not to other content', async () => {
       const send = (amount) =>
-        new Client({ baseUrl: engine.url }).send('/five/ask', { amount }, { idempotencyKey: 'a' });
+        new Client({ baseUrl: engine.url }).send('/acme/ask', { amount }, { idempotencyKey: 'a' });
       const first = await send(10);
       assert.deepEqual(await send(10), { ...first, duplicate: true });
-      assert.equal(printed.mock.callCount(), 0);
-      const { warnings, ...changed } = await send(999);
-      assert.deepEqual([changed, warnings[0].code], [{ ...first, duplicate: true }, REUSED]);
-      // A process prints each warning once.
-      if (target.name === testDatabases()[0].name)
-        assert.match(printed.mock.calls[0].arguments[0], /KEY_REUSED: An earlier request/);
+      await assert.rejects(send(999), { code: REUSED });
     });
 
-    it('heeds the dedup-key of a Camunda 7 message at a wait in edition 6, and warns in edition 5', async () => {
-      for (const [edition, expected] of [
-        [6, [11, undefined]],
-        [5, [22, IGNORED]],
-      ]) {
-        const tenantId = `own-${edition}`;
-        const files = filesOf(tenantId, edition);
-        files['channels.yaml'] = files['channels.yaml'].replace(
-          "codec: 'urn:top-up'",
-          'dedup-key: =payload.amount',
-        );
-        await engine.deploy(files);
-        let last;
-        for (const value of [1, 1, 10, 10])
-          last = await engine.post('/engine-rest/message', {
-            messageName: 'top-up',
-            tenantId,
-            businessKey: tenantId,
-            processVariables: { amount: { value } },
-          });
-        const [{ id }] = (await engine.get(`/engine-rest/process-instance?businessKey=${tenantId}`)).body;
-        const { amount } = (await engine.get(`/engine-rest/process-instance/${id}/variables`)).body;
-        assert.deepEqual([amount.value, last.headers.get('sutra-warning')?.split(':')[0]], expected);
-      }
+    it('heeds the dedup-key of a Camunda 7 message at a wait', async () => {
+      const tenantId = 'own';
+      const files = filesOf(tenantId);
+      files['channels.yaml'] = files['channels.yaml'].replace(
+        "codec: 'urn:top-up'",
+        'dedup-key: =payload.amount',
+      );
+      await engine.deploy(files);
+      for (const value of [1, 1, 10, 10])
+        await engine.post('/engine-rest/message', {
+          messageName: 'top-up',
+          tenantId,
+          businessKey: tenantId,
+          processVariables: { amount: { value } },
+        });
+      const [{ id }] = (await engine.get(`/engine-rest/process-instance?businessKey=${tenantId}`)).body;
+      const { amount } = (await engine.get(`/engine-rest/process-instance/${id}/variables`)).body;
+      assert.equal(amount.value, 11);
     });
 
     async function deployOrders(tenantId, key = '') {
-      const files = filesOf(tenantId, 6);
+      const files = filesOf(tenantId);
       await engine.deploy({ ...files, 'channels.yaml': files['channels.yaml'].replace('buffer: PT1H', key) });
       const open = async (ref) => (await engine.post(`/${tenantId}/open`, { ref })).body.instanceId;
       const message = {
@@ -359,7 +322,7 @@ for (const target of testDatabases()) {
       assert.equal(first.status, 200);
       assert.deepEqual((await send()).body, first.body);
       await engine.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: ended, module: other, version: '1' }",
+        'package.yaml': "labels: { tenant: ended, module: other, version: '1' }",
         'channels.yaml': 'channels: [{ name: early, transport: http, bind: POST /ended/other }]',
         'flows/other.yaml': 'steps: [{ start: early }, { end: done }]',
       });
@@ -381,7 +344,7 @@ for (const target of testDatabases()) {
         ['starts', '', 'start'],
       ])
         await engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: rivals, module: ${module}, version: '1' }`,
+          'package.yaml': `labels: { tenant: rivals, module: ${module}, version: '1' }`,
           'channels.yaml': `channels: [{ name: paid, transport: http, bind: POST /${module}, ${key} }]`,
           [`flows/${module}.yaml`]: `steps: [{ ${step}: paid }]`,
         });
@@ -401,7 +364,7 @@ for (const target of testDatabases()) {
     it("answers no Camunda 7 message that one tenant awaits with another tenant's instance", async () => {
       for (const tenant of ['north', 'south']) {
         await engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+          'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
           'channels.yaml': `channels: [{ name: signed, transport: http, bind: POST /${tenant} }]`,
           'flows/sign.yaml': 'steps: [{ wait: signed }]',
         });
@@ -414,19 +377,18 @@ for (const target of testDatabases()) {
       assert.equal((await send('south')).status, 204);
     });
 
-    for (const tenantId of ['five', 'six'])
-      it(`lets a Camunda 7 message have another businessKey among its variables at a wait, but not at a start, in edition ${tenantId}`, async () => {
-        const send = async (value, headers = {}) => {
-          const processVariables = { amount: { value: 1 }, businessKey: { value } };
-          const body = { messageName: 'top-up', tenantId, businessKey: 'named', processVariables };
-          return (await engine.post('/engine-rest/message', body, headers)).status;
-        };
-        assert.deepEqual([await send('other'), await send('named')], [400, 204]);
-        assert.deepEqual(
-          [await send('other'), await send('other', { 'idempotency-key': 'named' })],
-          [204, 204],
-        );
-      });
+    it('lets a Camunda 7 message have another businessKey among its variables at a wait, but not at a start', async () => {
+      const send = async (value, headers = {}) => {
+        const processVariables = { amount: { value: 1 }, businessKey: { value } };
+        const body = { messageName: 'top-up', tenantId: 'acme', businessKey: 'named', processVariables };
+        return (await engine.post('/engine-rest/message', body, headers)).status;
+      };
+      assert.deepEqual([await send('other'), await send('named')], [400, 204]);
+      assert.deepEqual(
+        [await send('other'), await send('other', { 'idempotency-key': 'named' })],
+        [204, 204],
+      );
+    });
 
     const start = '{ start: pay, variable: got }';
     const wait =
@@ -440,7 +402,7 @@ for (const target of testDatabases()) {
       deleted: ['pay', false, start, 'retention: { pay: PT1H }'],
     }))
       it(`compares a sensitive value only if its instance keeps it as long as its key: ${tenant}`, async () => {
-        const { 'flows/open.yaml': _, ...files } = filesOf(tenant, 6);
+        const { 'flows/open.yaml': _, ...files } = filesOf(tenant);
         await engine.deploy({
           ...files,
           'package.yaml': `${files['package.yaml']}\n${more}`,
@@ -458,7 +420,7 @@ for (const target of testDatabases()) {
         const [key, ...ids] = [null, ...bodies].map(() => randomUUID());
         const send = async (index) =>
           outcomeOf(
-            await post(engine, '/six/cards', key, bodies[index], { 'sutra-submission-id': ids[index] }),
+            await post(engine, '/acme/cards', key, bodies[index], { 'sutra-submission-id': ids[index] }),
           );
         assert.equal(await send(0), 'new');
         for (const index of order) {
@@ -476,7 +438,7 @@ for (const target of testDatabases()) {
 
     it('answers another try of the same submission, although its transient value cannot be compared', async () => {
       const [own, other] = [randomUUID(), randomUUID()].map((id) => ({ 'sutra-submission-id': id }));
-      const send = (headers) => post(engine, '/six/cards', 'own', { otp: 1 }, headers);
+      const send = (headers) => post(engine, '/acme/cards', 'own', { otp: 1 }, headers);
       const [first, again, foreign] = [await send(own), await send(own), await send(other)];
       assert.deepEqual(again.body, first.body);
       assert.deepEqual(
@@ -495,9 +457,9 @@ for (const target of testDatabases()) {
         firstIds.push((await answer.json()).instanceId);
         throw new TypeError('the answer is lost');
       };
-      const client = new Client({ baseUrl: engine.url, tenant: 'six', fetch: losing });
+      const client = new Client({ baseUrl: engine.url, tenant: 'acme', fetch: losing });
       for (const call of [
-        (options) => client.send('/six/cards', { otp: 1 }, options),
+        (options) => client.send('/acme/cards', { otp: 1 }, options),
         (options) => client.start('direct', { otp: 1 }, options),
       ]) {
         isLost = true;
@@ -513,13 +475,10 @@ for (const target of testDatabases()) {
         { amount: 1, otp: '9999' },
         { amount: 2, otp: '1234' },
       ];
-      assert.deepEqual(await outcomes(engine, '/six/cards', 'h', bodies), ['new', UNSURE, `422 ${REUSED}`]);
-      assert.deepEqual(await outcomes(engine, '/five/cards', 'h', [bodies[1], bodies[0]]), [
-        'new',
-        NOT_COMPARED,
-      ]);
-      await post(engine, '/five/codes', 'w', 1234);
-      await post(engine, '/six/codes', 'w', 9999);
+      assert.deepEqual(await outcomes(engine, '/acme/cards', 'h', bodies), ['new', UNSURE, `422 ${REUSED}`]);
+      assert.deepEqual(await outcomes(engine, '/twin/cards', 'h', [bodies[1], bodies[0]]), ['new', UNSURE]);
+      await post(engine, '/twin/codes', 'w', 1234);
+      await post(engine, '/acme/codes', 'w', 9999);
       for (const key of ['h', 'w'])
         assert.equal(
           (await sql('SELECT DISTINCT content_digest FROM inbox WHERE dedup_key = ?', [key])).length,
@@ -529,10 +488,10 @@ for (const target of testDatabases()) {
 
     it('keeps a possible repeat only if it came by SQL, and does not replay it after its key has gone', async () => {
       const letters = () => sql(`SELECT id FROM dead_letter WHERE channel = 'codes'`);
-      assert.deepEqual(await outcomes(engine, '/six/codes', 'gone', [1234, 1234]), ['new', UNSURE]);
+      assert.deepEqual(await outcomes(engine, '/acme/codes', 'gone', [1234, 1234]), ['new', UNSURE]);
       assert.deepEqual(await letters(), []);
-      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/codes')`);
-      await sql(`SELECT sutra_send('codes', '1234', 'gone', tenant => 'six', module => 'shop')`);
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'acme/shop/codes')`);
+      await sql(`SELECT sutra_send('codes', '1234', 'gone', tenant => 'acme', module => 'shop')`);
       await eventually(async () => (await letters()).length === 1);
       await sql(`DELETE FROM inbox WHERE dedup_key = 'gone'`);
       const [{ id }] = await letters();
@@ -543,16 +502,16 @@ for (const target of testDatabases()) {
       const bodies = [{ code: '1234' }, { code: '9999' }, { code: '1234', year: 1 }].map((card) => ({
         card,
       }));
-      assert.deepEqual(await outcomes(engine, '/six/copies', 'n', bodies), ['new', UNSURE, `422 ${REUSED}`]);
+      assert.deepEqual(await outcomes(engine, '/acme/copies', 'n', bodies), ['new', UNSURE, `422 ${REUSED}`]);
     });
 
     it('refuses no true repeat after a deployment that reads or hides it differently', async () => {
       const row = (text = 'a,b\n1,2') =>
         outcomes(engine, '/moved/rows', 'r', [text], { 'content-type': 'text/csv' });
-      await engine.deploy(filesOf('moved', 6, { pin: '{}' }));
+      await engine.deploy(filesOf('moved', { pin: '{}' }));
       await post(engine, '/moved/pay', 'm', { pin: 1 });
       assert.deepEqual([await row(), await row()], [['new'], ['repeat']]);
-      await engine.deploy(filesOf('moved', 6, { version: 2, rows: 'text' }));
+      await engine.deploy(filesOf('moved', { version: 2, rows: 'text' }));
       assert.deepEqual(await outcomes(engine, '/moved/pay', 'm', [{ pin: 1 }, { pin: 2 }]), [
         'repeat',
         `422 ${REUSED}`,
@@ -573,10 +532,10 @@ for (const target of postgresqlOnly()) {
       await Promise.all(replicas.map((each) => each.stop()));
       await store.drop();
     });
-    await replicas[0].deploy(filesOf('six', 6));
+    await replicas[0].deploy(filesOf('acme'));
     replicas.push(await start('first', 'second'));
-    const job = (input) => ({ tenant: 'six', module: 'shop', channel: 'remind', input });
-    for (const path of ['/six/pay', '/six/early', '/sutra/jobs', '/sutra/signals/s?tenant=six'])
+    const job = (input) => ({ tenant: 'acme', module: 'shop', channel: 'remind', input });
+    for (const path of ['/acme/pay', '/acme/early', '/sutra/jobs', '/sutra/signals/s?tenant=acme'])
       for (const key of ['a', 'b', 'c']) {
         const bodyOf = (amount) => (path === '/sutra/jobs' ? job(amount) : { ref: key, amount });
         const answers = await Promise.all(
@@ -584,7 +543,7 @@ for (const target of postgresqlOnly()) {
         );
         assert.deepEqual(answers.map(outcomeOf).sort(), [`422 ${REUSED}`, 'new'], path);
       }
-    await post(replicas[0], '/six/cards', 'k', { pin: '1234', otp: 1 });
+    await post(replicas[0], '/acme/cards', 'k', { pin: '1234', otp: 1 });
     await Promise.all(replicas.splice(0).map((each) => each.stop()));
     await rekey(store.env, 'second', 'first');
     replicas = [await start('second')];
@@ -592,6 +551,6 @@ for (const target of postgresqlOnly()) {
       { pin: '1234', otp: 1 },
       { pin: '1234', otp: 2 },
     ];
-    assert.deepEqual(await outcomes(replicas[0], '/six/cards', 'k', bodies), ['repeat', `422 ${REUSED}`]);
+    assert.deepEqual(await outcomes(replicas[0], '/acme/cards', 'k', bodies), ['repeat', `422 ${REUSED}`]);
   });
 }

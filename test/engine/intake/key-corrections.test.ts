@@ -9,9 +9,9 @@ import { eventually } from '../../support/eventually.ts';
 const HOOK = 'whsec_test';
 const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
 
-function filesOf(tenant: string, edition: number): Record<string, string> {
+function filesOf(tenant: string): Record<string, string> {
   return {
-    'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+    'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
     'channels.yaml': `channels:
   - { name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist, codec: 'urn:pay', dead-letters: true }
   - { name: move, transport: http, bind: POST /${tenant}/move }
@@ -32,36 +32,32 @@ for (const target of testDatabases()) {
         database: await target.open(),
         env: { SUTRA_COMPAT_CAMUNDA7: 'true', HOOK },
       });
-      await engine.deploy(filesOf('five', 5));
-      await engine.deploy(filesOf('six', 6));
+      await engine.deploy(filesOf('acme'));
     });
     after(() => engine.stop());
 
     const pay = (tenant: string, key: string, body: object) =>
       engine.post(`/${tenant}/pay`, body, { 'idempotency-key': key });
 
-    for (const [tenant, amount, expected] of [
-      ['six', 999, [REUSED, 200]],
-      ['six', 10, [true, 404]],
-      ['five', 10, [true, 404]],
-      ['five', 999, ['a warning', 404]],
+    for (const [amount, expected] of [
+      [999, [REUSED, 200]],
+      [10, [true, 404]],
     ] as const)
-      it(`compares a dead letter that is corrected to ${amount} with an accepted 10 in edition ${tenant}`, async () => {
+      it(`compares a dead letter that is corrected to ${amount} with an accepted 10`, async () => {
         const key = `to-${amount}`;
-        await pay(tenant, key, { amount: 10 });
-        const { deadLetterId } = (await pay(tenant, key, { sum: amount })).body.attributes;
+        await pay('acme', key, { amount: 10 });
+        const { deadLetterId } = (await pay('acme', key, { sum: amount })).body.attributes;
         const path = `/admin/dead-letters/${deadLetterId}`;
         const { body } = await engine.post(`${path}/replay`, { body: { amount } });
-        const outcome = body.warnings?.length === 1 ? 'a warning' : body.duplicate;
-        assert.deepEqual([body.code ?? outcome, (await engine.get(path)).status], expected);
+        assert.deepEqual([body.code ?? body.duplicate, (await engine.get(path)).status], expected);
       });
 
     it("does not call a sender's repeat other work for differing from an operator's correction", async () => {
-      const { deadLetterId } = (await pay('six', 'fixed', { sum: 1 })).body.attributes;
+      const { deadLetterId } = (await pay('acme', 'fixed', { sum: 1 })).body.attributes;
       const replayed = await engine.post(`/admin/dead-letters/${deadLetterId}/replay`, {
         body: { amount: 1 },
       });
-      const { status, body } = await pay('six', 'fixed', { sum: 1, amount: 1 });
+      const { status, body } = await pay('acme', 'fixed', { sum: 1, amount: 1 });
       assert.deepEqual(
         [status, body.code, body.attributes.instanceId],
         [422, 'SUTRA.INBOUND.CONTENT_NOT_COMPARED', replayed.body.instanceId],
@@ -71,45 +67,45 @@ for (const target of testDatabases()) {
     it('compares a dead letter that came by SQL to a channel without HTTP', async () => {
       const sql = async (text: string, values: string[] = []) =>
         (await engine.engine.database.knex.raw(text, values)).rows;
-      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/paid')`);
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'acme/shop/paid')`);
       const send = async (ref: string) => {
         const [{ id }] = await sql(
-          `SELECT sutra_send('paid', ?, 'k', tenant => 'six', module => 'shop') AS id`,
+          `SELECT sutra_send('paid', ?, 'k', tenant => 'acme', module => 'shop') AS id`,
           [JSON.stringify({ ref })],
         );
         await eventually(async () => (await sql('SELECT id FROM send_queue')).length === 0);
         return id;
       };
-      await engine.post('/sutra/processes/bill/start?tenant=six', { variables: { ref: 'a' } });
+      await engine.post('/sutra/processes/bill/start?tenant=acme', { variables: { ref: 'a' } });
       const path = `/admin/dead-letters/${await send('b')}`;
       await send('a');
-      await engine.post('/sutra/processes/bill/start?tenant=six', { variables: { ref: 'b' } });
+      await engine.post('/sutra/processes/bill/start?tenant=acme', { variables: { ref: 'b' } });
       const { body } = await engine.post(`${path}/replay`, {});
       assert.deepEqual([body.code, (await engine.get(path)).status], [REUSED, 200]);
     });
 
     it('knows the repeat of a message by SQL whose dead letter was retried', async () => {
       const sql = async (text: string) => (await engine.engine.database.knex.raw(text)).rows;
-      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/paid')`);
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'acme/shop/paid')`);
       const send = async () => {
         const [{ id }] = await sql(
-          `SELECT sutra_send('paid', '{"ref":"c"}', 'again', tenant => 'six', module => 'shop') AS id`,
+          `SELECT sutra_send('paid', '{"ref":"c"}', 'again', tenant => 'acme', module => 'shop') AS id`,
         );
         await eventually(async () => (await sql('SELECT id FROM send_queue')).length === 0);
         return `/admin/dead-letters/${id}`;
       };
       const path = await send();
-      await engine.post('/sutra/processes/bill/start?tenant=six', { variables: { ref: 'c' } });
+      await engine.post('/sutra/processes/bill/start?tenant=acme', { variables: { ref: 'c' } });
       assert.equal((await engine.post(`${path}/replay`, {})).status, 200);
       assert.equal((await engine.get(await send())).status, 404);
     });
 
     it('deletes the dead letter of a webhook whose event has come again meanwhile', async () => {
       await engine.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: hooked, module: shop, version: '1' }",
+        'package.yaml': "labels: { tenant: hooked, module: shop, version: '1' }",
         'channels.yaml': `channels:
   - { name: paid, transport: http, bind: POST /hooked, dead-letters: true, auth: { kind: stripe, reference: 'env:HOOK' } }`,
-        'flows/bill.yaml': filesOf('hooked', 6)['flows/bill.yaml'],
+        'flows/bill.yaml': filesOf('hooked')['flows/bill.yaml'],
       });
       const [time, body] = [Math.floor(Date.now() / 1000), JSON.stringify({ id: 'evt', ref: 'a' })];
       const signature = `t=${time},v1=${createHmac('sha256', HOOK).update(`${time}.${body}`).digest('hex')}`;
@@ -125,7 +121,7 @@ for (const target of testDatabases()) {
       const open = (tenant: string) => engine.post(`/sutra/processes/sign/start?tenant=${tenant}`, {});
       for (const tenant of ['east', 'west']) {
         await engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+          'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
           'channels.yaml': 'channels: [{ name: signed, transport: http, dedup-key: =payload.id }]',
           'flows/sign.yaml': 'steps: [{ wait: signed }]',
         });
@@ -149,7 +145,7 @@ for (const target of testDatabases()) {
 
     it('gives the first answer to a Camunda 7 repeat with a dedup-key whose wait has ended', async () => {
       await engine.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: known, module: shop, version: '1' }",
+        'package.yaml': "labels: { tenant: known, module: shop, version: '1' }",
         'channels.yaml': 'channels: [{ name: sealed, transport: http, dedup-key: =payload.id }]',
         'flows/seal.yaml': 'steps: [{ wait: sealed }]',
       });
@@ -167,7 +163,7 @@ for (const target of testDatabases()) {
     it('knows another try of a Camunda 7 message with a secret by its submission', async () => {
       const variables = 'variables: { pin: { transient: true } }';
       await engine.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: tried, module: shop, version: '1' }",
+        'package.yaml': "labels: { tenant: tried, module: shop, version: '1' }",
         'channels.yaml': 'channels: [{ name: opened, transport: http }, { name: closed, transport: http }]',
         'flows/safe.yaml': `${variables}\nsteps: [{ start: opened, merge: true }, { wait: closed, merge: true }]`,
       });
@@ -187,12 +183,12 @@ for (const target of testDatabases()) {
 
     it('compares a Camunda 7 correlation key that the variables overwrite', async () => {
       const open = async (shelf: string) =>
-        (await engine.post('/sutra/processes/parcel/start?tenant=six', { variables: { shelf } })).body
+        (await engine.post('/sutra/processes/parcel/start?tenant=acme', { variables: { shelf } })).body
           .instanceId;
       const move = async (value: string, key: string) => {
         const message = {
           messageName: 'move',
-          tenantId: 'six',
+          tenantId: 'acme',
           resultEnabled: true,
           correlationKeys: { shelf: { value } },
           processVariables: { shelf: { value: 'van' } },

@@ -1,4 +1,4 @@
-/** No digest outlives a secret that it covers, and edition 6 refuses a repeat for which there is no digest. */
+/** No digest outlives a secret that it covers, and a repeat for which there is no digest is refused. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
@@ -12,8 +12,8 @@ const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
 const KEY = randomUUID();
 const SENT = { order: { pin: 737, amount: 10 } };
 
-const filesOf = (tenant, edition) => ({
-  'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+const filesOf = (tenant) => ({
+  'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
   'channels.yaml': `channels:
   - { name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }
   - { name: whole, transport: http, bind: POST /${tenant}/whole, ack-mode: on-persist }
@@ -36,14 +36,14 @@ for (const target of testDatabases())
     });
     after(() => engine.stop());
 
-    async function begin(tenant, { edition = 6, channel = 'pay', sent = SENT, headers = {} } = {}) {
-      await engine.deploy(filesOf(tenant, edition));
+    async function begin(tenant, { channel = 'pay', sent = SENT, headers = {} } = {}) {
+      await engine.deploy(filesOf(tenant));
       const send = async (more = {}) => {
         const { status, body } = await engine.post(`/${tenant}/${channel}`, sent, {
           'idempotency-key': KEY,
           ...more,
         });
-        return { ...body, outcome: [status, body.code ?? body.warnings?.[0].code].join(' ').trim() };
+        return { ...body, outcome: [status, body.code].join(' ').trim() };
       };
       const { instanceId: id } = await send(headers);
       const set = async (variables) =>
@@ -55,7 +55,7 @@ for (const target of testDatabases())
 
     for (const [tenant, options, variables] of [
       ['field', {}, { order: { amount: 10 } }],
-      ['older', { edition: 5 }, { order: { pin: 123, amount: 10 } }],
+      ['changed', {}, { order: { pin: 123, amount: 10 } }],
       ['whole', { channel: 'whole' }, { got: null }],
       ['copied', { channel: 'copy', sent: { number: '471108' } }, { sent: null, card: null }],
     ] as const)
@@ -66,7 +66,7 @@ for (const target of testDatabases())
         assert.equal((await send()).outcome, '202');
         await set(variables);
         assert.equal(await isKept(), false);
-        assert.equal((await send()).outcome, `${'edition' in options ? 202 : 422} ${NOT_COMPARED}`);
+        assert.equal((await send()).outcome, `422 ${NOT_COMPARED}`);
         assert.equal((await send({ 'sutra-submission-id': KEY })).outcome, '202');
       });
 
@@ -108,7 +108,7 @@ for (const target of testDatabases())
     /** The package has no secret, and passes `code` to a flow of another one, which makes a secret of it. */
     async function passOn(tenant, last, { keepersTenant = tenant, flow = 'keep' } = {}) {
       const keeper = (owner, isSensitive) => ({
-        'package.yaml': `edition: 6\nlabels: { tenant: ${owner}, module: vault, version: '1' }`,
+        'package.yaml': `labels: { tenant: ${owner}, module: vault, version: '1' }`,
         'flows/keep.yaml': `variables: { card: { sensitive: ${isSensitive} } }
 inputs: { given: string }
 steps: [{ set: { card: =given } }]`,
@@ -116,7 +116,7 @@ steps: [{ set: { card: =given } }]`,
       await engine.deploy(keeper(keepersTenant, true));
       if (keepersTenant !== tenant) await engine.deploy(keeper(tenant, false));
       await engine.deploy({
-        'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+        'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
         'channels.yaml': `channels: [{ name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }]`,
         'flows/pay.yaml': `steps: [{ start: pay, merge: true }, { flow: '${flow}', input: { given: =code } }, ${last}]`,
       });
@@ -155,7 +155,7 @@ steps: [{ set: { card: =given } }]`,
     });
 
     const packageOf = (tenant, module, version, files) => ({
-      'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: ${module}, version: '${version}' }`,
+      'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: '${version}' }`,
       ...files,
     });
     const asking = (tenant, version, flow) =>
@@ -208,7 +208,7 @@ steps: [{ flow: ask, output: got }, { set: { pin: =got.${source} } }]`;
     });
 
     it('leaves out a secret that the turn of its message may overwrite under no written name', async () => {
-      const files = filesOf('blind', 6);
+      const files = filesOf('blind');
       files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
 steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-work }]`;
       files['flows/wipe.yaml'] = 'steps: [{ set: { order: null } }]';
@@ -315,7 +315,7 @@ steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-
       ['beside', '{ pin: "={a: otp, b: code}" }', undefined],
     ] as const)
       it(`takes a field for a secret if it stands unchanged in one: ${tenant}`, async () => {
-        const files = filesOf(tenant, 6);
+        const files = filesOf(tenant);
         files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
 steps: [{ start: pay, merge: true }, { set: ${copy} }, { set: { code: null } }, { call: ${tenant}-work }]`;
         await engine.deploy(files);
@@ -329,7 +329,7 @@ steps: [{ start: pay, merge: true }, { set: ${copy} }, { set: { code: null } }, 
       ['holding', 'order', NOT_COMPARED],
     ] as const)
       it(`leaves out a secret only if a step overwrites the field that holds it: ${tenant}`, async () => {
-        const files = filesOf(tenant, 6);
+        const files = filesOf(tenant);
         files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
 steps: [{ start: pay, merge: true }, { call: ${tenant}-work }, { set: { ${name}: null } }]`;
         await engine.deploy(files);
@@ -390,7 +390,7 @@ for (const target of postgresqlOnly())
       await engine.stop();
       await store.drop();
     });
-    await engine.deploy(filesOf('sealed', 6));
+    await engine.deploy(filesOf('sealed'));
     const outcomes = () =>
       Promise.all(
         [SENT, { amount: 10 }].map(async (sent, index) => {
@@ -400,6 +400,7 @@ for (const target of postgresqlOnly())
       );
     await outcomes();
     assert.deepEqual(await outcomes(), [202, 202]);
+    await engine.engine.database.knex('inbox').update({ may_be_unhashed: true });
     await engine.stop();
     await rekey(store.env, 'none', 'k1');
     engine = await TestEngine.start({ database: await store.open() });

@@ -11,7 +11,7 @@ const own = (expression) => ({ wait: { own: { expression, message: '=payment.ref
 
 function files(module, version, options) {
   const { start = { key: unique('=invoice.id') }, wait = { key: '=payment.reference' } } = options;
-  const { edition = 6, first = [], channel = 'payments', task, event, variables } = options;
+  const { first = [], channel = 'payments', task, event, variables } = options;
   const inbound = (name) => ({
     name,
     transport: 'http',
@@ -27,7 +27,7 @@ function files(module, version, options) {
     },
   ];
   return {
-    'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version }, edition }),
+    'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version } }),
     'channels.yaml': JSON.stringify({
       channels: [inbound('invoices'), inbound(channel), { name: 'work', transport: 'pull', task }],
     }),
@@ -62,15 +62,14 @@ for (const target of anyDatabase())
     const overwrite = { first: [{ set: { invoice: '={ id: "other", number: 78 }' } }] };
     const working = { first: [{ call: 'work', input: { id: '=invoice.id' }, output: 'done' }] };
 
-    for (const edition of [5, 6])
-      it(`keep their first value under a new name in edition ${edition}, and back again`, async () => {
-        const { id, oldId, start, migrate, pay, keys } = await between({ edition, ...overwrite }, RENAMED);
-        assert.equal((await migrate({ strict: true })).warnings, undefined);
-        assert.deepEqual(await keys(), ['key=I-1', 'no=I-1']);
-        assert.equal((await start()).body.code, 'SUTRA.INBOUND.ALIAS_TAKEN');
-        assert.equal((await migrate({ strict: true, deploymentId: oldId })).status, 'running');
-        assert.equal(await pay('I-1'), id);
-      });
+    it('keep their first value under a new name, and back again', async () => {
+      const { id, oldId, start, migrate, pay, keys } = await between(overwrite, RENAMED);
+      assert.equal((await migrate({ strict: true })).warnings, undefined);
+      assert.deepEqual(await keys(), ['key=I-1', 'no=I-1']);
+      assert.equal((await start()).body.code, 'SUTRA.INBOUND.ALIAS_TAKEN');
+      assert.equal((await migrate({ strict: true, deploymentId: oldId })).status, 'running');
+      assert.equal(await pay('I-1'), id);
+    });
 
     it('reach a wait that opens later', async () => {
       const { migrate, keys } = await between(working, RENAMED);
@@ -96,8 +95,8 @@ for (const target of anyDatabase())
     });
 
     it('are computed from a changed variable only if a person accepts it', async () => {
-      const doubted = await between({ ...overwrite, edition: 5 }, BY_NUMBER);
-      assert.match((await doubted.migrate({ strict: true })).warnings[0], /--use-current invoice$/);
+      const doubted = await between(overwrite, BY_NUMBER);
+      assert.match((await doubted.migrate()).warnings[0], /--use-current invoice$/);
       assert.deepEqual(await doubted.keys(), ['key=I-1']);
       const accepted = await between(overwrite, BY_NUMBER);
       await accepted.migrate({ useCurrent: ['invoice'] });
@@ -117,24 +116,19 @@ for (const target of anyDatabase())
     ] as const)
       it(`take no message from another instance after ${change}`, async () => {
         const { otherId, migrate, pay } = await between(
-          { edition: 5, ...old },
+          old,
           next,
           { id: 1, number: 2 },
           { id: 2, number: 3 },
         );
-        const { warnings } = await migrate({ strict: true });
+        const { warnings } = await migrate();
         assert.equal(await pay(2), otherId);
         assert.match(warnings[0], /senders may still quote the old one/);
       });
 
     it('warn one of two instances that get the same unique value at once', async () => {
-      const { otherId, migrate } = await between(
-        { edition: 5 },
-        BY_NUMBER,
-        { id: 1, number: 7 },
-        { id: 2, number: 7 },
-      );
-      const answers = await Promise.all([migrate({ strict: true }), migrate({ strict: true }, otherId)]);
+      const { otherId, migrate } = await between({}, BY_NUMBER, { id: 1, number: 7 }, { id: 2, number: 7 });
+      const answers = await Promise.all([migrate(), migrate({}, otherId)]);
       assert.equal(answers.filter(({ warnings }) => /another instance has/.test(warnings.join())).length, 1);
     });
 

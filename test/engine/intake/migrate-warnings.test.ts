@@ -25,7 +25,7 @@ for (const target of testDatabases())
         await api.complete(await api.fetchTask('work'), { total: 5 });
       await api.fetchTask('work', { lockDuration: 'PT5M' });
     }
-    const deploymentId = await api.deploy(sagaFiles(flow('amount', { compensate: [call('refund')] }), 5, 2));
+    const deploymentId = await api.deploy(sagaFiles(flow('amount', { compensate: [call('refund')] }), 2));
 
     const migrate = (more) => post(`/admin/instances/${ids[0]}/migrate`, { deploymentId, ...more });
     const { warnings } = (await migrate({ dryRun: true })).preview;

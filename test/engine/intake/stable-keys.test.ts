@@ -12,7 +12,7 @@ const STABLE = /^[-0-9a-f]{36}:[cs][0-9a-z]{16}$/;
 const LOOP = (steps) => `[{ for-each: n, in: '=[1, 2, 3]', steps: [${steps}], collect: { all: got } }]`;
 
 const packageOf = (module, channels, flows) => ({
-  'package.yaml': `edition: 5\nstable-keys: true\nlabels: { tenant: t, module: ${module}, version: '1' }`,
+  'package.yaml': `labels: { tenant: t, module: ${module}, version: '1' }`,
   'channels.yaml': `channels: [${channels.join(', ')}]`,
   ...Object.fromEntries(Object.entries(flows).map(([id, steps]) => [`flows/${id}.yaml`, `steps: ${steps}`])),
 });

@@ -56,16 +56,16 @@ export function storePackage(files = {}, { version = 'v1', middle = '<task id="m
   });
 }
 
-/** The process `stamp<edition>` writes a time in a zone to the record `stamp`. */
-export function stampPackage(edition) {
+/** The process `stamp` writes a time in a zone to the record `stamp`. */
+export function stampPackage() {
   const stamp = write('save', 'record', '{due: @"2030-03-05T17:00:00@Europe/Berlin"}');
   return packageFiles({
     channels: '  []',
     definitions: '<dataStore id="ds" name="accounts"/>',
-    processes: { [`stamp${edition}`]: reference('record', `key='="stamp"'`) + stamp },
+    processes: { stamp: reference('record', `key='="stamp"'`) + stamp },
     files: {
       ...declared(),
-      'package.yaml': `edition: ${edition}\nlabels: { tenant: test, module: stamp${edition}, version: v1 }`,
+      'package.yaml': 'labels: { tenant: test, module: stamp, version: v1 }',
     },
   });
 }

@@ -33,8 +33,7 @@ for (const target of testDatabases()) {
     afterEach(() => api.post(`/sutra/instances/${id}/cancel`, {}));
     after(() => api.stop());
 
-    const deploy = (step, edition) =>
-      api.deploy(sagaFiles([step, { end: 'done', id: 'done' }], edition, ++version));
+    const deploy = (step) => api.deploy(sagaFiles([step, { end: 'done', id: 'done' }], ++version));
     const incidents = async () => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;
     const command = async (name, body = {}) => {
       const area = /^(cancel|variables|timers)/.test(name) ? 'sutra' : 'admin';
@@ -52,16 +51,16 @@ for (const target of testDatabases()) {
       return task;
     }
 
-    async function charge(step, edition) {
-      await deploy(step, edition);
+    async function charge(step) {
+      await deploy(step);
       id = (await api.post('/sutra/processes/order/start', {})).body.instanceId;
       await answer();
       await answer();
     }
 
     /** Returns the task of the refund. */
-    async function stick(step, how = 'has failed', edition = 5) {
-      await charge(step, edition);
+    async function stick(step, how = 'has failed') {
+      await charge(step);
       await answer('bpmn-error', { errorCode: 'LOST' });
       return how && answer(...REPORTS[how]);
     }
@@ -131,8 +130,8 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('keeps the incident of its task when it loses a race, also under edition 4', async () => {
-      await stick({ parallel: { any: [[ORDER], [pause]] } }, 'is out of attempts', 4);
+    it('keeps the incident of its task when it loses a race', async () => {
+      await stick({ parallel: { any: [[ORDER], [pause]] } }, 'is out of attempts');
       await timeIsUp();
       assert.match((await incidents())[0].message, /apologise, release$/);
     });
@@ -179,7 +178,7 @@ for (const target of testDatabases()) {
     });
 
     it('goes on with a result that an operator records, or with a timer that is fired', async () => {
-      const files = sagaFiles([orderWith(refund, pause)], 5, ++version);
+      const files = sagaFiles([orderWith(refund, pause)], ++version);
       await api.deploy({
         ...files,
         'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: once } }]',

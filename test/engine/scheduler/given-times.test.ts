@@ -21,7 +21,7 @@ const newYear = (year) => `${year}-01-01T00:00:00.000Z`;
 
 let version = 0;
 const files = (name, start, rest = `{ call: ${name} }`) => ({
-  'package.yaml': `edition: 6\nlabels: { tenant: default, module: ${name}, version: "${(version += 1)}" }\n`,
+  'package.yaml': `labels: { tenant: default, module: ${name}, version: "${(version += 1)}" }\n`,
   'channels.yaml': `channels: [{ name: ${name}, transport: pull }]`,
   [`flows/${name}.yaml`]: `steps: [${start}, ${rest}]`,
 });
@@ -192,18 +192,6 @@ it('refuses a time or a tenant in the body, where it would be ignored', async (t
       await assert.rejects(engine.request('POST', `${path}/bill/${action}`, body), /belongs in the query/);
   const started = await engine.request('POST', '/admin/timer-starts/bill/run', { note: 'by hand' });
   assert.equal(started.duplicate, false);
-});
-
-it('runs a timer start of edition 5 whatever its body has, and warns of a parameter in it', async (t) => {
-  const engine = await createTestEngine({ at: '2030-03-01T00:00:00Z' });
-  t.after(() => engine.stop());
-  const all = Object.entries(files('old', `{ start: { timer: "${YEARLY}" } }`));
-  await engine.request('POST', '/admin/deployments', {
-    files: all.map(([path, text]) => ({ path, text: text.replace('edition: 6', 'edition: 5') })),
-  });
-  const run = (body) => engine.request('POST', '/admin/timer-starts/old/run', body);
-  assert.match((await run({ at: newYear(2029) })).warnings[0].message, /"at" belongs in the query/);
-  assert.deepEqual(Object.keys(await run({ note: 1 })), ['instanceId', 'duplicate']);
 });
 
 it('runs each time at most once in any story, and by itself exactly while it is not paused', async (t) => {

@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually.ts';
 const YEARLY = '{ timer: 0 0 1 1 *, overlap: skip }';
 
 const files = (name, start, { tenant = 'default', version = '1' } = {}) => ({
-  'package.yaml': `edition: 5\nlabels: { tenant: ${tenant}, module: ${name}, version: "${version}" }\n`,
+  'package.yaml': `labels: { tenant: ${tenant}, module: ${name}, version: "${version}" }\n`,
   'channels.yaml': `channels: [{ name: ${name}, transport: pull }]`,
   [`flows/${name}.yaml`]: `steps:\n  - start: ${start}\n  - call: ${name}\n`,
 });

@@ -65,20 +65,18 @@ export async function startShop(env = {}) {
     settled,
     incidentsOf,
     order: async (flow, script) => settled(await start(flow, script)),
-    /** The flows get the edition at the end of their names. */
-    deploy(edition, channels, flows, services = '') {
+    deploy(channels, flows, services = '') {
       const files = flowPackage(
         Object.entries(channels).map(
           ([name, more]) =>
             `name: ${name}, transport: http, bind: '${url}', ${more.replace('BANK/', `${url}/`)}`,
         ),
-        Object.fromEntries(Object.entries(flows).map(([name, text]) => [`${name}${edition}`, text])),
-        `shop${edition}`,
+        flows,
+        'shop',
       );
       return engine.deploy({
         ...files,
         'channels.yaml': files['channels.yaml'] + services,
-        'package.yaml': `${files['package.yaml']}\nedition: ${edition}`,
       });
     },
     /** Moves the times of an order's delivery into the past, so that its claim or its backoff ends. */
@@ -91,6 +89,9 @@ export async function startShop(env = {}) {
         },
         [id, duration],
       ),
+    /** Changes an order's outbox row, as another release would have left it. */
+    changeRow: (id, assignments) =>
+      database.knex.raw(`UPDATE outbox SET ${assignments} WHERE instance_id = ?`, [id]),
     async stop() {
       bank.close().closeAllConnections();
       await engine.stop();

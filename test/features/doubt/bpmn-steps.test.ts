@@ -103,8 +103,7 @@ before(async () => {
     seven(id, 'n', text.replaceAll('BANK', shop.url), ROOTS),
   ]);
   await shop.engine.deploy({
-    'package.yaml':
-      "labels: { tenant: default, module: shop, version: '1' }\nedition: 6\nconnectors: translate",
+    'package.yaml': "labels: { tenant: default, module: shop, version: '1' }\nconnectors: translate",
     'channels.yaml': `channels: [{ name: bank, transport: http, bind: '${shop.url}' }]`,
     'flows/charge.yaml': `steps: [{ call: bank, timeout: P9D, input: { script: '=[202, 200]' } }]`,
     ...Object.fromEntries(files),

@@ -15,15 +15,15 @@ const STEPS = {
   fixed: 'call: fixed',
   read: 'call: read',
 };
-const files = (edition, url) => ({
-  'package.yaml': `edition: ${edition}\nenvironment: [BANK]\nlabels: { tenant: t, module: m${edition}, version: '1' }`,
+const files = (url) => ({
+  'package.yaml': `environment: [BANK]\nlabels: { tenant: t, module: m, version: '1' }`,
   'channels.yaml': `channels:
   - { name: plain, transport: http, bind: '\${BANK}' }
   - { name: connector, transport: http, bind: '\${BANK}', request: { path: /charges } }
   - { name: read, transport: http, bind: '\${BANK}', request: { method: GET } }
   - { name: fixed, transport: http, bind: '${url}/fixed' }`,
   ...Object.fromEntries(
-    Object.entries(STEPS).map(([name, step]) => [`flows/${name}${edition}.yaml`, `steps: [{ ${step} }]`]),
+    Object.entries(STEPS).map(([name, step]) => [`flows/${name}.yaml`, `steps: [{ ${step} }]`]),
   ),
 });
 
@@ -68,7 +68,7 @@ before(async () => {
   url = `http://127.0.0.1:${bank.address().port}`;
   store = await anyDatabase()[0].createInProcess();
   await restartWith('old', 200);
-  for (const edition of [5, 6]) await engine.deploy(files(edition, url));
+  await engine.deploy(files(url));
 });
 after(async () => {
   bank.close().closeAllConnections();
@@ -77,14 +77,13 @@ after(async () => {
 
 test('only a request in doubt stays behind, until a person names it', async () => {
   const rows = [
-    ['call6', 500, 'old ADDRESS_CHANGED'],
-    ['send6', 500, 'old ADDRESS_CHANGED'],
-    ['connector6', 500, 'old ADDRESS_CHANGED'],
-    ['call6', 503, 'old new'],
-    ['connector6', 503, 'old new'],
-    ['read6', 500, 'old new'],
-    ['fixed6', 500, 'fixed fixed'],
-    ['call5', 500, 'old new'],
+    ['call', 500, 'old ADDRESS_CHANGED'],
+    ['send', 500, 'old ADDRESS_CHANGED'],
+    ['connector', 500, 'old ADDRESS_CHANGED'],
+    ['call', 503, 'old new'],
+    ['connector', 503, 'old new'],
+    ['read', 500, 'old new'],
+    ['fixed', 500, 'fixed fixed'],
   ];
   const ids = [];
   for (const [flow, answer] of rows) ids.push(await failedOnce(flow, answer));
@@ -92,7 +91,6 @@ test('only a request in doubt stays behind, until a person names it', async () =
   for (const id of ids) await retry(id);
   const expected = rows.map((row) => row[2]);
   assert.deepEqual(await Promise.all(ids.map(outcomeOf)), expected);
-  assert.equal(engine.log.lines.filter((line) => line.includes('outbox.redirected-in-doubt')).length, 1);
 
   for (const more of [[], ['--include-once']]) {
     const result = await sutra(['delivery', 'retry', '--all', ...more, '--url', engine.url]);
@@ -112,7 +110,7 @@ test('only a request in doubt stays behind, until a person names it', async () =
 test('the address that counts is that of the attempt in doubt, not that of the first one', async () => {
   await restartWith('old', 503);
   const ids = [];
-  for (const flow of ['call6', 'call6', 'connector6']) ids.push(await failedOnce(flow, 503));
+  for (const flow of ['call', 'call', 'connector']) ids.push(await failedOnce(flow, 503));
   await restartWith('new', 500);
   for (const id of ids) {
     await retry(id);
@@ -130,49 +128,24 @@ test('the address that counts is that of the attempt in doubt, not that of the f
 
 test('an attempt whose address was not stored counts as changed only if the channel has variables', async () => {
   for (const [flow, expected] of [
-    ['call6', 'old ADDRESS_CHANGED'],
-    ['fixed6', 'fixed fixed'],
+    ['call', 'old ADDRESS_CHANGED'],
+    ['fixed', 'fixed fixed'],
   ]) {
     const id = await failedOnce(flow, 500);
-    await sql('test_forget_address', `UPDATE outbox SET policy = policy #- '{terms,address}'`, id);
+    await sql('test_forget_terms', `UPDATE outbox SET policy = policy - 'terms'`, id);
     status = 200;
     await retry(id);
     assert.equal(await outcomeOf(id), expected);
-  }
-});
-
-test('a send in doubt stays behind after a migration to edition 6', async () => {
-  const deploy = (edition, version) =>
-    engine.deploy({
-      'package.yaml': `edition: ${edition}\nenvironment: [BANK]\nlabels: { tenant: t, module: moved, version: '${version}' }`,
-      'channels.yaml': `channels: [{ name: plain, transport: http, bind: '\${BANK}', key-lifetime: P1D }, { name: bare, transport: http, bind: '\${BANK}' }]`,
-      'flows/timed.yaml': 'steps: [{ send: plain }, { wait: { timer: P1D } }]',
-      'flows/bare.yaml': 'steps: [{ send: bare }, { wait: { timer: P1D } }]',
-    });
-  const rows = [
-    ['bare', 500, 6, 'old ADDRESS_CHANGED'],
-    ['timed', 500, 6, 'old ADDRESS_CHANGED'],
-    ['bare', 503, 6, 'old new'],
-    ['timed', 500, 5, 'old new'],
-  ];
-  await deploy(5, 1);
-  const ids = [];
-  for (const [flow, answer] of rows) ids.push(await failedOnce(flow, answer));
-  for (const [index, id] of ids.entries()) {
-    const deploymentId = await deploy(rows[index][2], index + 2);
-    assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
-  }
-  await restartWith('new', 200);
-  for (const [index, id] of ids.entries()) {
+    if (flow === 'fixed') continue;
     await retry(id);
-    assert.equal(await outcomeOf(id), rows[index][3]);
+    assert.equal(await outcomeOf(id), 'old old');
   }
 });
 
-test('a send in doubt stays behind if edition 6 drops its channel, or only reads with it', async () => {
-  const deploy = (edition, version, channels, steps = '') =>
+test('a send in doubt stays behind if a migration drops its channel, or only reads with it', async () => {
+  const deploy = (version, channels, steps = '') =>
     engine.deploy({
-      'package.yaml': `edition: ${edition}\nenvironment: [BANK]\nlabels: { tenant: t, module: left, version: '${version}' }`,
+      'package.yaml': `environment: [BANK]\nlabels: { tenant: t, module: left, version: '${version}' }`,
       'channels.yaml': `channels: [${channels}]`,
       'flows/left.yaml': `steps: [${steps}{ wait: { timer: P1D } }]`,
     });
@@ -183,11 +156,11 @@ test('a send in doubt stays behind if edition 6 drops its channel, or only reads
     ['{ name: other, transport: pull }', 503, 'old new'],
   ];
   await restartWith('old', 200);
-  await deploy(5, 1, `{ ${plain} }`, '{ send: plain }, ');
+  await deploy(1, `{ ${plain} }`, '{ send: plain }, ');
   const ids = [];
   for (const [, answer] of rows) ids.push(await failedOnce('left', answer));
   for (const [index, id] of ids.entries()) {
-    const deploymentId = await deploy(6, index + 2, rows[index][0]);
+    const deploymentId = await deploy(index + 2, rows[index][0]);
     assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
   }
   await restartWith('new', 200);

@@ -23,10 +23,8 @@ let shop;
 before(async () => {
   shop = await startShop({ SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S' });
   const channels = { plain: '', once: 'effect: once', named: 'response: { statuses: { 403: fail } }' };
-  for (const edition of [5, 6]) {
-    const answers = `  - { name: answers, transport: http, bind: POST /answers${edition}, ack-mode: on-persist }\n`;
-    await shop.deploy(edition, channels, flows, answers);
-  }
+  const answers = '  - { name: answers, transport: http, bind: POST /answers, ack-mode: on-persist }\n';
+  await shop.deploy(channels, flows, answers);
 });
 after(() => shop.stop());
 
@@ -58,9 +56,8 @@ async function answeredLate(flow, script, status) {
 
 /** Starts an order that the bank refuses, and changes its row as 0.7.0 would. */
 async function refusedOrder(changes) {
-  const { id } = await shop.order('plain5', [400]);
-  for (const change of changes)
-    await shop.database.knex.raw(`UPDATE outbox SET ${change} WHERE instance_id = ?`, [id]);
+  const { id } = await shop.order('plain', [400]);
+  for (const change of changes) await shop.changeRow(id, change);
   return id;
 }
 
@@ -90,7 +87,7 @@ test('a request that 0.7.0 has given up shows its doubt', async () => {
 
 test('a late success is noted, and does not count as lost to the undo steps of a call that still waits', async () => {
   const { engine } = shop;
-  const { id, incident, detail } = await answeredLate('saga5', ['hold'], 200);
+  const { id, incident, detail } = await answeredLate('saga', ['hold'], 200);
   assert.deepEqual(
     (await shop.incidentsOf(id)).map(({ code }) => code),
     ['SUTRA.OUTBOX.OUTCOME_UNKNOWN'],
@@ -101,7 +98,7 @@ test('a late success is noted, and does not count as lost to the undo steps of a
 });
 
 test('a late success of a cancelled call still raises the incident for its undo steps', async () => {
-  const id = await shop.start('saga5', ['hold']);
+  const id = await shop.start('saga', ['hold']);
   const key = await eventually(() => shop.keysOf(id)[0]);
   await shop.passTime(id, 'PT1M');
   await shop.settled(id);
@@ -111,22 +108,19 @@ test('a late success of a cancelled call still raises the incident for its undo 
 });
 
 test('a late success of a send and a late 202 are noted too, and a timely one is not', async () => {
-  const late = await Promise.all([
-    answeredLate('send6', ['hold'], 200),
-    answeredLate('saga6', ['hold'], 202),
-  ]);
+  const late = await Promise.all([answeredLate('send', ['hold'], 200), answeredLate('saga', ['hold'], 202)]);
   for (const { id, detail } of late) {
     assert.match(detail.why, /has accepted it/);
     assert.equal((await deliveryOf(id)).state, 'poisoned');
   }
-  const timely = await Promise.all([shop.order('send6', [200]), shop.order('saga6', [202])]);
+  const timely = await Promise.all([shop.order('send', [200]), shop.order('saga', [202])]);
   for (const { id } of timely) assert.equal(await droppedResultOf(id), undefined);
 });
 
 test('a late success outweighs the refusal of a later attempt, when a saga asks whether the work was done', async () => {
   const orders = await Promise.all([
-    answeredLate('named6', ['hold', 403], 200),
-    shop.order('named6', [500, 403]),
+    answeredLate('named', ['hold', 403], 200),
+    shop.order('named', [500, 403]),
   ]);
   const found = orders.map(async ({ id }) => {
     await shop.engine.post(`/sutra/instances/${id}/cancel`, { compensate: true });
@@ -139,7 +133,7 @@ test('a success that contradicts a resolution is noted, and one that agrees is n
   const resolutions = [{ errorCode: 'NO' }, { result: {} }];
   const [wrong, right] = await Promise.all(
     resolutions.map(async (resolution) => {
-      const id = await shop.start('handled6', ['hold']);
+      const id = await shop.start('handled', ['hold']);
       const key = await eventually(() => shop.keysOf(id)[0]);
       await shop.passTime(id, 'PT1M');
       const { incident } = await shop.settled(id);
@@ -168,7 +162,7 @@ const countOf = async (id, name) => (await historyOf(id)).filter(({ event }) => 
 async function resolvedWith(flow, result, body: object = { result }) {
   const id = await shop.start(flow, ['hold']);
   const key = await eventually(() => shop.keysOf(id)[0]);
-  if (flow === 'beside6') await eventually(async () => (await shop.engine.instance(id)).status === 'failed');
+  if (flow === 'beside') await eventually(async () => (await shop.engine.instance(id)).status === 'failed');
   const delivery = await deliveryOf(id);
   await shop.passTime(id, 'PT1M');
   await eventually(async () => (await deliveryOf(id)).state === 'poisoned');
@@ -177,7 +171,7 @@ async function resolvedWith(flow, result, body: object = { result }) {
   return { id, answer: () => shop.release(key, 200), resolve };
 }
 
-for (const flow of ['judged5', 'judged6', 'looped6'])
+for (const flow of ['judged', 'looped'])
   test(`a success contradicts a resolution's result only if the call has thrown for it: ${flow}`, async () => {
     const [right, wrong] = await Promise.all(['yes', 'no'].map((id) => resolvedWith(flow, { id })));
     const before = await historyOf(right.id);
@@ -193,7 +187,7 @@ for (const flow of ['judged5', 'judged6', 'looped6'])
 
 test("a success is noted if a failed instance has kept the resolution's result", async () => {
   const [early, right, wrong] = await Promise.all(
-    ['no', 'yes', 'no'].map((id) => resolvedWith('beside6', { id })),
+    ['no', 'yes', 'no'].map((id) => resolvedWith('beside', { id })),
   );
   for (const { id } of [right, wrong]) {
     assert.equal(await countOf(id, 'outcomeKept'), 1);
@@ -214,10 +208,7 @@ test("a success is noted if a failed instance has kept the resolution's result",
   assert.equal(await droppedResultOf(right.id), undefined);
 });
 
-for (const [edition, header] of [
-  [5, 'idempotency-key'],
-  [6, 'correlation-id'],
-] as const)
+for (const header of ['idempotency-key', 'correlation-id'])
   test(`a callback is noted once if a resolution has made the call throw, and is an incident if it has undo steps: ${header}`, async () => {
     for (const [flow, body, droppedCount, incidentCount] of [
       ['echoed', { result: { id: 'no' } }, 1, 1],
@@ -225,10 +216,10 @@ for (const [edition, header] of [
       ['echoed', { result: { id: 'yes' } }, 0, 0],
       ['caught', { errorCode: 'DECLINED' }, 1, 0],
     ] as const) {
-      const { id } = await resolvedWith(`${flow}${edition}`, null, body);
+      const { id } = await resolvedWith(flow, null, body);
       for (const _try of [1, 2]) {
         const { status } = await shop.engine.post(
-          `/answers${edition}`,
+          '/answers',
           { id: 'P-1' },
           { [header]: shop.keysOf(id)[0] },
         );

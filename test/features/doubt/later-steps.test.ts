@@ -29,7 +29,7 @@ const beside = (steps) => flow(`{ parallel: [[${FIRST}], [${steps}]] }`);
 const flows = {
   reminds: flow(reminded(FIRST, AGAIN)),
   slow: `steps: [${FIRST}]`,
-  watches: flow(reminded('{ flow: slowEDITION }', AGAIN)),
+  watches: flow(reminded('{ flow: slow }', AGAIN)),
   hedges: beside(`{ wait: { timer: P1D } }, ${call('again', '', '1')}`),
   meets: beside(`{ wait: { timer: P1D } }, ${AGAIN}`),
   detours: flow(reminded(FIRST, `${ERRAND}, ${AGAIN}`)),
@@ -45,7 +45,7 @@ const flows = {
     `{ id: outer, try: [${tried(call('first'), AGAIN)}], on-error: { steps: [{ end: caught }] } }`,
   ),
   child: `steps: [${call('first')}]`,
-  parent: flow(tried('{ flow: childEDITION }', AGAIN)),
+  parent: flow(tried('{ flow: child }', AGAIN)),
   asks: flow(tried(call('first'), call('ask', '', '1', 'other'))),
   reads: flow(
     tried(call('first', '', '"POST"', 'either'), call('ask', '', '"GET"', 'either')),
@@ -109,10 +109,10 @@ const flows = {
   ),
   card: `inputs: { script: any, item: number }\n${flow(tried(`${call('first', '', 'item')}, { fail: PAID }`, NOTED))}`,
   wallet: flow(
-    tried(each('[1, 2]', '{ flow: cardEDITION, input: { script: =script, item: =item } }'), NOTED, 'PAID'),
+    tried(each('[1, 2]', '{ flow: card, input: { script: =script, item: =item } }'), NOTED, 'PAID'),
   ),
   line: `inputs: { script: any, item: number }\n${flow(tried(call('first', '', 'item'), '{ end: noted }'))}`,
-  lines: flow(each('[1, 2]', '{ flow: lineEDITION, input: { script: =script, item: =item } }')),
+  lines: flow(each('[1, 2]', '{ flow: line, input: { script: =script, item: =item } }')),
   race: flow(
     `{ parallel: { any: [[${call('first').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }')}], [{ call: work }]] } }`,
     AGAIN,
@@ -141,10 +141,7 @@ const WORKERS = '  - { name: work, transport: pull }\n  - { name: errand, transp
 let shop;
 before(async () => {
   shop = await startShop();
-  for (const edition of [5, 6]) {
-    const texts = Object.entries(flows).map(([name, text]) => [name, text.replace('EDITION', edition)]);
-    await shop.deploy(edition, channels, Object.fromEntries(texts), WORKERS);
-  }
+  await shop.deploy(channels, flows, WORKERS);
 });
 after(() => shop.stop());
 
@@ -170,32 +167,31 @@ const held = async (name) => {
 
 test('a step that could repeat a call in doubt sends nothing, and other work goes on', async () => {
   const rows = [
-    ['again6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['later6', 'OUTCOME_UNKNOWN 1', 'done 3'],
-    ['round6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['sends6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['caught6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['parent6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['tries6', 'OUTCOME_UNKNOWN 1', 'done 3'],
-    ['cards6', 'OUTCOME_UNKNOWN 1', 'done 3'],
-    ['breaks6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['ends6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
-    ['skips6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['derives6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['throws6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
-    ['declines6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['counts6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['alias6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
-    ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
-    ['asks6', 'done 2', 'done 2'],
-    ['wallet6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['lines6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['items6', 'OUTCOME_UNKNOWN 1', 'done 3'],
-    ['polls6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['queued6', 'done 3', 'done 3'],
-    ['single6', 'OUTCOME_UNKNOWN 1', 'done 3'],
-    ['again5', 'done 2', 'done 2'],
+    ['again', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['later', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['round', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['sends', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['caught', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['parent', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['tries', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['cards', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['breaks', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['ends', 'OUTCOME_UNKNOWN 1', 'paid 2'],
+    ['skips', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['derives', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['throws', 'OUTCOME_UNKNOWN 1', 'paid 2'],
+    ['declines', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['counts', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['alias', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['twice', 'OUTCOME_UNKNOWN 2', 'done 4'],
+    ['reads', 'OUTCOME_UNKNOWN 2', 'done 3'],
+    ['asks', 'done 2', 'done 2'],
+    ['wallet', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['lines', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['items', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['polls', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['queued', 'done 3', 'done 3'],
+    ['single', 'OUTCOME_UNKNOWN 1', 'done 3'],
   ];
   const found = rows.map(async ([name]) => [
     name,
@@ -205,7 +201,7 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
 });
 
 test('the failure and the history name the key, and one retry lets this and later requests go', async () => {
-  for (const name of ['later6', 'branches6']) {
+  for (const name of ['later', 'branches']) {
     const { id, incident } = await shop.order(name, ['cut', 200]);
     const [key] = shop.keysOf(id);
     assert.ok(incident.message.includes(`first with the key ${key}`), incident.message);
@@ -230,7 +226,7 @@ test('a migration that renames the channel keeps the doubt', async () => {
       'renamed',
       version,
     );
-    return shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: 6` });
+    return shop.engine.deploy(files);
   };
   await deploy('1', 'old');
   const { id } = await shop.order('renamed', [500, 200]);
@@ -241,58 +237,32 @@ test('a migration that renames the channel keeps the doubt', async () => {
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
 });
 
-test('a request of edition 5 holds its repetition once its instance is migrated to edition 6', async () => {
-  const deploy = (name, step, edition) => {
-    const channel = `name: ${name}, transport: http, bind: '${shop.url}'`;
-    const files = flowPackage([channel], { [name]: flow(step) }, name, String(edition));
-    return shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
-  };
-  const slow = (name) =>
-    call('first', '', '1', name).replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }');
-  const again = (name) => call('again', '', '2', name);
-  const rows = [
-    ['refused', tried(slow('refused'), again('refused')), [500, 409, 200], 'OUTCOME_UNKNOWN 2'],
-    ['late', inTime(slow('late'), again('late')), [500, 200], 'OUTCOME_UNKNOWN 1'],
-    ['busy', tried(slow('busy'), again('busy')), [503, 503, 200], 'done 3'],
-  ];
-  for (const [name, step, script, expected] of rows) {
-    await deploy(name, step, 5);
-    const id = await shop.start(name, script);
-    await failedOnce(id);
-    const deploymentId = await deploy(name, step, 6);
-    await shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
-    await (name === 'late' ? fireTimer(id) : shop.passTime(id, 'PT1M'));
-    assert.equal(await stateOf(id), expected, name);
-  }
-});
-
 test('a path that an event has started does not repeat a call that still waits', async () => {
   const rows = [
-    ['reminds6', 'hold', 'held'],
-    ['reminds6', 500, 'held'],
-    ['reminds6', 202, 'held'],
-    ['reminds6', 503, 'sent'],
-    ['reminds5', 500, 'sent'],
-    ['watches6', 'hold', 'held'],
-    ['hedges6', 'hold', 'held'],
-    ['meets6', 500, 'held'],
-    ['meets6', 'hold', 'sent'],
-    ['meets6', 202, 'sent'],
-    ['detours6', 500, 'held'],
-    ['detours6', 'hold', 'held'],
-    ['detours6', 202, 'held'],
-    ['detours6', 503, 'sent'],
-    ['inside6', 'hold', 'held'],
-    ['follows6', 500, 'sent'],
-    ['loops6', 500, 'held'],
-    ['wide6', 500, 'held'],
+    ['reminds', 'hold', 'held'],
+    ['reminds', 500, 'held'],
+    ['reminds', 202, 'held'],
+    ['reminds', 503, 'sent'],
+    ['watches', 'hold', 'held'],
+    ['hedges', 'hold', 'held'],
+    ['meets', 500, 'held'],
+    ['meets', 'hold', 'sent'],
+    ['meets', 202, 'sent'],
+    ['detours', 500, 'held'],
+    ['detours', 'hold', 'held'],
+    ['detours', 202, 'held'],
+    ['detours', 503, 'sent'],
+    ['inside', 'hold', 'held'],
+    ['follows', 500, 'sent'],
+    ['loops', 500, 'held'],
+    ['wide', 500, 'held'],
   ];
   const found = [];
   for (const [name, first] of rows) {
     const id = await shop.start(name, first === 500 ? [first] : [first, 200]);
     if (first === 'hold') await eventually(() => shop.keysOf(id)[0]);
     else await (first === 202 ? shop.settled(id) : failedOnce(id));
-    if (name !== 'follows6') await fireTimer(id);
+    if (name !== 'follows') await fireTimer(id);
     if (/^(?:follows|detours|inside)/.test(name))
       await shop.engine.complete(await shop.engine.fetchTask('errand'), {});
     const { failure } = await shop.engine.instance(id);
@@ -302,10 +272,10 @@ test('a path that an event has started does not repeat a call that still waits',
 });
 
 test('only a retry of the one instance lets a request go beside a call in doubt', async () => {
-  const id = await shop.start('reminds6', [500, 200]);
+  const id = await shop.start('reminds', [500, 200]);
   await failedOnce(id);
   await fireTimer(id);
-  await run('instance', 'retry', '--process', 'reminds6');
+  await run('instance', 'retry', '--process', 'reminds');
   assert.equal((await shop.engine.instance(id)).failure.elementId, 'again');
   await run('instance', 'retry', id);
   await eventually(() => shop.keysOf(id)[1]);
@@ -313,24 +283,21 @@ test('only a retry of the one instance lets a request go beside a call in doubt'
 });
 
 test('a retry or a move of many instances ends no doubt, and a move of one does', async () => {
-  const { id } = await shop.order('later6', [500, 200]);
-  await run('instance', 'retry', '--process', 'later6');
-  await run('instance', 'move', '--process', 'later6', '--from', 'again', '--to', 'again');
+  const { id } = await shop.order('later', [500, 200]);
+  await run('instance', 'retry', '--process', 'later');
+  await run('instance', 'move', '--process', 'later', '--from', 'again', '--to', 'again');
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
   await run('instance', 'move', id, '--from', 'again', '--to', 'third');
   assert.equal(await stateOf(id), 'done 2');
 });
 
 test('a deadline or a move that ends a request in flight leaves it in doubt', async () => {
-  const [deadline, once, earlier, moved] = await Promise.all(
-    ['deadline6', 'once5', 'deadline5', 'plain6'].map(held),
-  );
-  await Promise.all([deadline, once, earlier].map(fireTimer));
+  const [deadline, once, moved] = await Promise.all(['deadline', 'once', 'plain'].map(held));
+  await Promise.all([deadline, once].map(fireTimer));
   await run('instance', 'move', moved, '--from', 'first', '--to', 'first');
-  assert.deepEqual(await Promise.all([deadline, once, earlier, moved].map(stateOf)), [
+  assert.deepEqual(await Promise.all([deadline, once, moved].map(stateOf)), [
     'OUTCOME_UNKNOWN 1',
     'OUTCOME_UNKNOWN 1',
-    'done 2',
     'OUTCOME_UNKNOWN 1',
   ]);
 });
@@ -341,7 +308,7 @@ test('a request that loses a race is in doubt only if an attempt of it has faile
     [202, 'done 2'],
     [500, 'OUTCOME_UNKNOWN 1'],
   ]) {
-    const id = await shop.start('race6', [first, 200]);
+    const id = await shop.start('race', [first, 200]);
     await eventually(async () => {
       const [delivery] = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries;
       return (
@@ -354,7 +321,7 @@ test('a request that loses a race is in doubt only if an attempt of it has faile
 });
 
 test('so is one that has outlasted a timer, although a result on the path of that timer ends it', async () => {
-  for (const name of ['outwaited6', 'escalated6'])
+  for (const name of ['outwaited', 'escalated'])
     for (const first of ['hold', 202]) {
       const id = await shop.start(name, [first, 200]);
       await eventually(async () => {
@@ -377,7 +344,7 @@ test('so is one whose attempt 0.7.0 has made, and not one that is in flight afte
     [500, 200],
     [503, 'hold', 200],
   ]) {
-    const id = await shop.start('race6', script);
+    const id = await shop.start('race', script);
     await failedOnce(id);
     await (script[0] === 500 ? shop.database.run(forget, [id]) : shop.passTime(id, 'PT1M'));
     await eventually(() => shop.keysOf(id)[script.length - 2]);
@@ -388,19 +355,19 @@ test('so is one whose attempt 0.7.0 has made, and not one that is in flight afte
 });
 
 test('a deadline leaves a request in doubt that its service has accepted', async () => {
-  const { id, state } = await shop.order('deadline6', [202, 200]);
+  const { id, state } = await shop.order('deadline', [202, 200]);
   assert.equal(state, 'waits');
   await fireTimer(id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
 });
 
 test('an undo step goes, and a saga that has settled the call may make it again', async () => {
-  assert.equal(await stateOf(await shop.start('undone6', [200, 500, 200])), 'done 3');
+  assert.equal(await stateOf(await shop.start('undone', [200, 500, 200])), 'done 3');
   for (const [decision, expected] of [
     [{ action: 'undo', result: {} }, 'done 3'],
     [{ action: 'let-go' }, 'done 2'],
   ]) {
-    const { id } = await shop.order('saga6', [500, 200]);
+    const { id } = await shop.order('saga', [500, 200]);
     const [{ number }] = (await shop.engine.instance(id)).interruptedCalls;
     const answer = await shop.engine.post(
       `/admin/instances/${id}/interrupted-calls/${number}/resolve`,
@@ -412,7 +379,7 @@ test('an undo step goes, and a saga that has settled the call may make it again'
 });
 
 test('doubt that arises while another branch has failed outlasts the repair of that branch', async () => {
-  const id = await shop.start('beside6', ['hold', 'hold']);
+  const id = await shop.start('beside', ['hold', 'hold']);
   await eventually(() => shop.keysOf(id)[1]);
   await fireTimer(id);
   await shop.passTime(id, 'PT1M');
@@ -426,54 +393,32 @@ test('doubt that arises while another branch has failed outlasts the repair of t
 });
 
 test('a loop stops for a person after 101 calls in doubt', async () => {
-  const { id, state, incident } = await shop.order('many6', [500]);
+  const { id, state, incident } = await shop.order('many', [500]);
   assert.equal(state, 'OUTCOME_UNKNOWN');
   // Two items run at once, so the other may have been sent too.
   assert.ok([101, 102].includes(shop.keysOf(id).length));
   assert.match(incident.message, /those that the history names/);
 });
 
-test("a caller's edition holds what could repeat the call of an older package", async () => {
-  const steps = flow(tried('{ flow: child5 }'), '{ id: again, flow: child5 }');
-  const rows = [
-    [6, [500, 200], 'OUTCOME_UNKNOWN 1'],
-    [6, [503, 200], 'done 2'],
-    [6, [200], 'done 2'],
-    [5, [500, 200], 'done 2'],
-  ];
-  for (const edition of [5, 6]) {
-    const files = flowPackage(
-      [`name: idle${edition}, transport: pull`],
-      { [`caller${edition}`]: steps },
-      `caller${edition}`,
-    );
-    await shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
-  }
-  for (const [edition, script, expected] of rows)
-    assert.equal(
-      await stateOf(await shop.start(`caller${edition}`, script)),
-      expected,
-      `${edition} ${script[0]}`,
-    );
+test("a caller holds what could repeat the call of another package's flow", async () => {
+  const caller = flow(tried('{ flow: child }'), '{ id: again, flow: child }');
+  await shop.engine.deploy(flowPackage(['name: idle, transport: pull'], { caller }, 'caller'));
+  for (const [script, expected] of [
+    [[500, 200], 'OUTCOME_UNKNOWN 1'],
+    [[503, 200], 'done 2'],
+    [[200], 'done 2'],
+  ])
+    assert.equal(await stateOf(await shop.start('caller', script)), expected, String(script));
 });
 
-test("a caller's edition keeps an older saga from taking a late 500 for a failure", async () => {
-  for (const [edition, status, expected] of [
-    [6, 500, 'OUTCOME_UNKNOWN 1'],
-    [6, 503, 'done 2'],
-    [5, 500, 'done 2'],
+test('a saga does not take a late 500 for a failure', async () => {
+  for (const [status, expected] of [
+    [500, 'OUTCOME_UNKNOWN 1'],
+    [503, 'done 2'],
   ]) {
-    const name = `patient${edition}${status}`;
-    const files = flowPackage(
-      [`name: ${name}, transport: pull`],
-      { [name]: flow('{ flow: hurried5 }') },
-      name,
-    );
-    await shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
-    const id = await shop.start(name, ['hold', 200]);
-    const key = await eventually(() => shop.keysOf(id)[0]);
+    const id = await held('hurried');
     await fireTimer(id);
-    shop.release(key, status);
-    assert.equal(await stateOf(id), expected, name);
+    shop.release(shop.keysOf(id)[0], status);
+    assert.equal(await stateOf(id), expected, String(status));
   }
 });

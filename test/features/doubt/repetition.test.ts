@@ -56,13 +56,7 @@ before(async () => {
     SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS: '4',
     SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S',
   });
-  for (const edition of [5, 6])
-    await shop.deploy(
-      edition,
-      channels,
-      flows,
-      'services: { bank: { circuit: { failures: 1, open-for: PT1H } } }',
-    );
+  await shop.deploy(channels, flows, 'services: { bank: { circuit: { failures: 1, open-for: PT1H } } }');
 });
 after(() => shop.stop());
 
@@ -92,7 +86,7 @@ const resolve = ({ incident }, body) =>
 
 test('a request that this replica cannot make uses no attempt, and shows as failing', async () => {
   const { engine } = shop;
-  const id = await shop.start('secret5', [200]);
+  const id = await shop.start('secret', [200]);
   const times = new Set();
   await eventually(async () => times.add((await deliveryOf(id)).visibleAt).size > 14 || undefined);
   const { state, failingSince, lastError, doubtSince, heldBy, attempts } = await deliveryOf(id);
@@ -102,27 +96,24 @@ test('a request that this replica cannot make uses no attempt, and shows as fail
   await engine.post(`/sutra/instances/${id}/cancel`, {});
 });
 
-test('with effect: once, only an attempt without an effect is repeated, in every edition', async () => {
-  for (const flow of ['once5', 'once6']) {
-    const scripts = [[503, 200], [429], [402], [500, 200], ['cut', 200], [303], [[200, '{']]];
-    assert.deepEqual(await Promise.all(scripts.map((script) => outcomeOf(flow, script))), [
-      'paid 2',
-      'unpaid 2',
-      'unpaid 1',
-      ...Array(4).fill('OUTCOME_UNKNOWN 1'),
-    ]);
-  }
+test('with effect: once, only an attempt without an effect is repeated', async () => {
+  const scripts = [[503, 200], [429], [402], [500, 200], ['cut', 200], [303], [[200, '{']]];
+  assert.deepEqual(await Promise.all(scripts.map((script) => outcomeOf('once', script))), [
+    'paid 2',
+    'unpaid 2',
+    'unpaid 1',
+    ...Array(4).fill('OUTCOME_UNKNOWN 1'),
+  ]);
 });
 
 test('a failure of the token endpoint raises no doubt', async () => {
-  assert.equal(await outcomeOf('token6', [200]), 'unpaid 0');
+  assert.equal(await outcomeOf('token', [200]), 'unpaid 0');
 });
 
 test('a claim that runs out while its request is in flight is doubt', async () => {
   for (const [flow, script, expected] of [
-    ['once5', ['hold', 200], 'OUTCOME_UNKNOWN 1'],
-    ['slow6', ['hold', 401], 'OUTCOME_UNKNOWN 2'],
-    ['slow5', ['hold', 401], 'REFUSED 2'],
+    ['once', ['hold', 200], 'OUTCOME_UNKNOWN 1'],
+    ['slow', ['hold', 401], 'OUTCOME_UNKNOWN 2'],
   ]) {
     const id = await shop.start(flow, script);
     await eventually(() => shop.keysOf(id)[0]);
@@ -135,7 +126,7 @@ test('a claim that runs out while its request is in flight is doubt', async () =
 
 test('a person resolves a call with a response or an error, and a send with nothing', async () => {
   const [paid, declined, send] = await Promise.all(
-    ['mapped6', 'once5', 'send6'].map((flow) => shop.order(flow, [500])),
+    ['mapped', 'once', 'send'].map((flow) => shop.order(flow, [500])),
   );
   const unreadable = await resolve(paid, { contentType: 'application/json', resultBase64: btoa('{') });
   assert.equal(unreadable.body.code, 'SUTRA.DELIVERY.RESULT_REFUSED');
@@ -164,7 +155,7 @@ test('a person resolves a call with a response or an error, and a send with noth
 });
 
 test('a failed instance keeps a resolution until its repair', async () => {
-  const order = await shop.order('beside6', [500]);
+  const order = await shop.order('beside', [500]);
   await shop.engine.until(order.id, ({ status }) => status === 'failed');
   const { body } = await resolve(order, { result: { id: 'P-7' } });
   assert.equal(body.status, 'RESOLVED');
@@ -178,14 +169,14 @@ test('a failed instance keeps a resolution until its repair', async () => {
 });
 
 test('a delivery that is still being tried cannot be resolved', async () => {
-  const id = await shop.start('slow6', [500]);
+  const id = await shop.start('slow', [500]);
   await failedOnce(id);
   const { body } = await resolve({ incident: { subjectId: (await deliveryOf(id)).id } }, { result: {} });
   assert.equal(body.code, 'SUTRA.DELIVERY.NOT_POISONED');
 });
 
 test('bulk retries leave a request with effect: once, and a retry by a person sends it one more time', async () => {
-  const { id, incident } = await shop.order('once6', [500, 500, 200]);
+  const { id, incident } = await shop.order('once', [500, 500, 200]);
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).body.code, incident.code);
   await run('delivery', 'retry', '--instance', id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
@@ -204,7 +195,7 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
 });
 
 test('--failing has a request with effect: once tried now, since that ends no doubt', async () => {
-  const id = await shop.start('slowOnce6', [503, 200]);
+  const id = await shop.start('slowOnce', [503, 200]);
   await failedOnce(id);
   const byId = await shop.engine.post(`/admin/deliveries/${(await deliveryOf(id)).id}/requeue`, {});
   assert.equal(byId.body.code, 'SUTRA.DELIVERY.NOT_POISONED');
@@ -215,12 +206,11 @@ test('--failing has a request with effect: once tried now, since that ends no do
 
 test('a request in doubt is not sent after the lifetime of its key', async () => {
   const rows = [
-    ['slow6', 500, 'PT24H', 'KEY_EXPIRED 1'],
-    ['slow6', 500, 'PT23H', 'paid 2'],
-    ['slow6', 503, 'P9D', 'paid 2'],
-    ['slow5', 500, 'P9D', 'paid 2'],
-    ['brief5', 500, 'PT1H', 'KEY_EXPIRED 1'],
-    ['brief6', 'cut', 'PT1H', 'KEY_EXPIRED 1'],
+    ['slow', 500, 'PT24H', 'KEY_EXPIRED 1'],
+    ['slow', 500, 'PT23H', 'paid 2'],
+    ['slow', 503, 'P9D', 'paid 2'],
+    ['brief', 500, 'PT1H', 'KEY_EXPIRED 1'],
+    ['brief', 'cut', 'PT1H', 'KEY_EXPIRED 1'],
   ];
   const found = rows.map(async ([flow, first, duration]) => {
     const id = await shop.start(flow, [first, 200]);
@@ -230,26 +220,24 @@ test('a request in doubt is not sent after the lifetime of its key', async () =>
   });
   assert.deepEqual(await Promise.all(found), rows);
   assert.equal(
-    await outcomeOf('hasty6', [500]),
+    await outcomeOf('hasty', [500]),
     'KEY_EXPIRED 1',
     'the incident does not wait for the backoff',
   );
 });
 
-test('max-attempts does not take an expired key for a failure, in any edition', async () => {
-  for (const flow of ['hastyAnew5', 'hastyAnew6']) {
-    const id = await shop.start(flow, ['hold', 200]);
-    await eventually(() => shop.keysOf(id)[0]);
-    await shop.passTime(id, 'PT1H');
-    assert.equal(await stateOf(id), 'KEY_EXPIRED 1');
-    const refusedId = await shop.start(flow, [400, 200]);
-    await eventually(async () => (await shop.engine.instance(refusedId)).status === 'completed');
-    assert.equal(new Set(shop.keysOf(refusedId)).size, 2);
-  }
+test('max-attempts does not take an expired key for a failure', async () => {
+  const id = await shop.start('hastyAnew', ['hold', 200]);
+  await eventually(() => shop.keysOf(id)[0]);
+  await shop.passTime(id, 'PT1H');
+  assert.equal(await stateOf(id), 'KEY_EXPIRED 1');
+  const refusedId = await shop.start('hastyAnew', [400, 200]);
+  await eventually(async () => (await shop.engine.instance(refusedId)).status === 'completed');
+  assert.equal(new Set(shop.keysOf(refusedId)).size, 2);
 });
 
 test('after that lifetime, only a warned retry of that incident sends the request', async () => {
-  const { id, state, incident } = await shop.order('short6', [500, 500, 200]);
+  const { id, state, incident } = await shop.order('short', [500, 500, 200]);
   assert.equal(state, 'ATTEMPTS_EXHAUSTED');
   await shop.passTime(id, 'P2D');
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).status, 409);
@@ -267,14 +255,12 @@ test('after that lifetime, only a warned retry of that incident sends the reques
 
 test('max-attempts gives a call in doubt no new key', async () => {
   const rows = [
-    ['anew6', [400, 200], 'completed', 2],
-    ['anew6', [500, 400, 200], 'running', 1],
-    ['anew6', [500], 'running', 1],
-    ['anew6', [[200, '{'], 200], 'running', 1],
-    ['anew5', [500, 400, 200], 'completed', 2],
-    ['timed6', ['hold', 200], 'failed', 1],
-    ['timed6', [202, 200], 'failed', 1],
-    ['timed5', ['hold', 200], 'completed', 2],
+    ['anew', [400, 200], 'completed', 2],
+    ['anew', [500, 400, 200], 'running', 1],
+    ['anew', [500], 'running', 1],
+    ['anew', [[200, '{'], 200], 'running', 1],
+    ['timed', ['hold', 200], 'failed', 1],
+    ['timed', [202, 200], 'failed', 1],
   ];
   const found = rows.map(async ([flow, script]) => {
     const id = await shop.start(flow, script);
@@ -288,10 +274,7 @@ test('max-attempts gives a call in doubt no new key', async () => {
 });
 
 test('the end of the attempts says whether the request is in doubt', async () => {
-  const [doubted, refused] = await Promise.all([
-    shop.order('short6', [500, 503]),
-    shop.order('short6', [503]),
-  ]);
+  const [doubted, refused] = await Promise.all([shop.order('short', [500, 503]), shop.order('short', [503])]);
   assert.match(doubted.incident.message, /may have had its effect/);
   assert.doesNotMatch(refused.incident.message, /may have had its effect/);
 });
@@ -307,18 +290,16 @@ async function retryByCamunda(id) {
 
 test('after a timeout in doubt, only a retry of that one instance makes a new key', async () => {
   const rows = [
-    ['limited6', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limited6', 'hold', 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limitedOnce5', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limited6', 503, 'SUTRA.CALL.TIMEOUT', 2],
-    ['limited5', 500, 'SUTRA.CALL.TIMEOUT', 2],
+    ['limited', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limited', 'hold', 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limitedOnce', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limited', 503, 'SUTRA.CALL.TIMEOUT', 2],
   ];
   const ids = await Promise.all(rows.map(([flow, first]) => shop.start(flow, [first, 200])));
   await Promise.all(ids.map((id, at) => timeOut(id, rows[at][1])));
   const failed = await Promise.all(ids.map((id) => shop.engine.instance(id)));
-  for (const process of ['limited5', 'limited6', 'limitedOnce5'])
-    await run('instance', 'retry', '--process', process);
-  await run('instance', 'retry', '--process', 'limited6', '--stuck');
+  for (const process of ['limited', 'limitedOnce']) await run('instance', 'retry', '--process', process);
+  await run('instance', 'retry', '--process', 'limited', '--stuck');
   assert.match(await retryByCamunda(ids[0]), /may have had its effect/);
   const found = rows.map(async ([flow, first], at) => [
     flow,
@@ -332,15 +313,15 @@ test('after a timeout in doubt, only a retry of that one instance makes a new ke
 });
 
 test('max-attempts makes no new key after a request in doubt was discarded', async () => {
-  const { id, incident } = await shop.order('timed6', [500, 400, 200]);
+  const { id, incident } = await shop.order('timed', [500, 400, 200]);
   await run('delivery', 'discard', incident.subjectId);
   assert.equal((await fireTimer(id)).body.status, 'failed');
 });
 
 test('the Camunda APIs retry a delivery only if that cannot do its work twice', async () => {
   const [once, keyed] = await Promise.all([
-    shop.order('once6', [500, 200]),
-    shop.order('short6', [500, 500, 200]),
+    shop.order('once', [500, 200]),
+    shop.order('short', [500, 500, 200]),
   ]);
   assert.match(await retryByCamunda(once.id), /may have had its effect/);
   assert.equal(await retryByCamunda(keyed.id), 'retried');
@@ -348,7 +329,7 @@ test('the Camunda APIs retry a delivery only if that cannot do its work twice', 
 });
 
 test('a resolution that a retry has overtaken is refused', async (t) => {
-  const order = await shop.order('once6', [500, 'hold']);
+  const order = await shop.order('once', [500, 'hold']);
   const { database, engine } = shop;
   const original = database.run.bind(database);
   const { mock } = t.mock.method(database, 'run', async (statement, values) => {
@@ -363,7 +344,7 @@ test('a resolution that a retry has overtaken is refused', async (t) => {
 });
 
 test('a retry by a filter leaves an instance whose call has timed out in doubt since it was listed', async (t) => {
-  const { id } = await shop.order('limitedOnce6', [500, 200]);
+  const { id } = await shop.order('limitedOnce', [500, 200]);
   const forward = async (request, response) => {
     const { method, url, headers } = request;
     if (url.includes(`${id}/retry`)) await fireTimer(id);
@@ -376,7 +357,7 @@ test('a retry by a filter leaves an instance whose call has timed out in doubt s
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   t.after(() => proxy.close());
   const url = `http://127.0.0.1:${proxy.address().port}`;
-  await sutra(['instance', 'retry', '--stuck', '--process', 'limitedOnce6', '--url', url]);
+  await sutra(['instance', 'retry', '--stuck', '--process', 'limitedOnce', '--url', url]);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
   assert.equal((await shop.engine.instance(id)).failure.code, 'SUTRA.CALL.OUTCOME_UNKNOWN');
   await run('instance', 'retry', id);

@@ -11,7 +11,7 @@ import { eventually } from '../../support/eventually.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../support/principals.ts';
 
 const files = (url) => ({
-  'package.yaml': `edition: 6\nlabels: { tenant: t, module: shop, version: '1' }`,
+  'package.yaml': `labels: { tenant: t, module: shop, version: '1' }`,
   'channels.yaml': `channels:
   - { name: once, transport: http, bind: '${url}/503', effect: once }
   - { name: keyed, transport: http, bind: '${url}/503', key-lifetime: PT1H }

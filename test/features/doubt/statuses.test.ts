@@ -1,4 +1,4 @@
-/** Gives every class of status, content type and empty body to a call under editions 5 and 6. */
+/** Gives every class of status, content type and empty body to a call. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { CALL, startShop } from './bank.ts';
@@ -16,7 +16,7 @@ const saga = (channel) => `steps:
 const channels = {
   plain: '',
   mapped: `response: { statuses: { 402: { error: DECLINED }, 403: fail, 501: fail, 502: retry, 4xx: { error: DECLINED } } }`,
-  created: 'response: { statuses: { 201: accept } }',
+  accepted: 'response: { statuses: { 202: accept } }',
   lenient: `response: { statuses: { 4xx: accept, 5xx: accept } }`,
   reading: `request: { method: GET, query: { script: '="[" + string join(for each in script return string(each), ",") + "]"' } }`,
 };
@@ -25,23 +25,21 @@ let shop;
 before(async () => {
   shop = await startShop();
   const flows = Object.fromEntries(Object.keys(channels).map((name) => [name, saga(name)]));
-  for (const edition of [5, 6]) await shop.deploy(edition, channels, flows);
+  await shop.deploy(channels, flows);
 });
 after(() => shop.stop());
 
-/** A row has a script, and the state and number of requests that follow under editions 5 and 6. */
+/** A row has a script, and the state and number of requests that follow. */
 async function check(flow, rows) {
-  const run = async (script, edition) => {
-    const { state, sent, incident } = await shop.order(`${flow}${edition}`, script);
+  const run = async (script) => {
+    const { state, sent, incident } = await shop.order(flow, script);
     return `${incident?.kind === 'outcome-unknown' ? 'saga asks' : state} ${sent}`;
   };
-  const found = await Promise.all(
-    rows.map(async ([script]) => [script, await run(script, 5), await run(script, 6)]),
-  );
+  const found = await Promise.all(rows.map(async ([script]) => [script, await run(script)]));
   assert.deepEqual(found, rows);
 }
 
-test('every 2xx but 202 completes a call of edition 6, whatever its body', async () => {
+test('every 2xx but 202 completes a call, whatever its body', async () => {
   const bodies = [
     ['{"id":1}', 'application/json', { id: 1 }],
     ['{"id":1}', 'application/vnd.bank+json', { id: 1 }],
@@ -54,14 +52,11 @@ test('every 2xx but 202 completes a call of edition 6, whatever its body', async
   for (const status of [200, 201, 202, 204, 299]) {
     const checks = bodies.map(async ([text, type, result]) => {
       const script = [[status, text, type === null ? {} : { 'content-type': type }]];
-      const [older, newer] = [await shop.order('plain5', script), await shop.order('plain6', script)];
-      const [paid, waits] = [
-        ['paid', status === 204 ? {} : result],
-        ['waits', undefined],
-      ];
+      const { state, payment } = await shop.order('plain', script);
+      const paid = ['paid', status === 204 ? {} : result];
       assert.deepEqual(
-        [older, newer].map(({ state, payment }) => [state, payment]),
-        [status === 200 && text !== '' ? paid : waits, status === 202 ? waits : paid],
+        [state, payment],
+        status === 202 ? ['waits', undefined] : paid,
         JSON.stringify(script),
       );
     });
@@ -69,62 +64,62 @@ test('every 2xx but 202 completes a call of edition 6, whatever its body', async
   }
 });
 
-test('the log names the status after which a call of edition 5 waits, and a remedy that works', async () => {
-  await check('plain', [[[201], 'waits 1', 'paid 1']]);
-  const lines = shop.engine.log.lines.filter((line) => /response-cannot-come.*"status":201/.test(line));
+test('the log names the status after which a call waits, and a remedy that works', async () => {
+  await check('plain', [[[202], 'waits 1']]);
+  const lines = shop.engine.log.lines.filter((line) => /response-cannot-come.*"status":202/.test(line));
   assert.equal(lines.length, 1);
-  assert.ok(lines[0].includes(channels.created), lines[0]);
-  await check('created', [[[201], 'paid 1', 'paid 1']]);
+  assert.ok(lines[0].includes(channels.accepted), lines[0]);
+  await check('accepted', [[[202], 'paid 1']]);
 });
 
 test('a success that cannot be read reaches no handler', () =>
   check('plain', [
-    [[[200, '{']], 'JSON_INVALID 1', 'JSON_INVALID 1'],
-    [[[201, '{']], 'waits 1', 'JSON_INVALID 1'],
+    [[[200, '{']], 'JSON_INVALID 1'],
+    [[[201, '{']], 'JSON_INVALID 1'],
   ]));
 
 test('a refusal, a 429 and a 503 raise no doubt', () =>
   check('plain', [
-    ...[301, 307, 400, 402, 409].map((status) => [[status], 'unpaid 1', 'unpaid 1']),
-    ...[408, 425, 429, 503].map((status) => [[status], 'unpaid 3', 'unpaid 3']),
-    [[503, 409], 'unpaid 2', 'unpaid 2'],
+    ...[301, 307, 400, 402, 409].map((status) => [[status], 'unpaid 1']),
+    ...[408, 425, 429, 503].map((status) => [[status], 'unpaid 3']),
+    [[503, 409], 'unpaid 2'],
   ]));
 
 test('a lost connection, a 303 and any other 5xx leave the outcome unknown', () =>
   check('plain', [
-    ...[500, 502, 524].map((status) => [[status], 'unpaid 3', 'saga asks 3']),
-    ...[504, 'cut'].map((answer) => [[answer], 'saga asks 3', 'saga asks 3']),
-    [[303], 'unpaid 1', 'OUTCOME_UNKNOWN 1'],
+    ...[500, 502, 524].map((status) => [[status], 'saga asks 3']),
+    ...[504, 'cut'].map((answer) => [[answer], 'saga asks 3']),
+    [[303], 'OUTCOME_UNKNOWN 1'],
   ]));
 
 test('doubt ends with a success, and outlasts a refusal', () =>
   check('plain', [
-    [[500, 200], 'paid 2', 'paid 2'],
-    [[500, 409, 200], 'unpaid 2', 'paid 3'],
-    [['cut', 409], 'saga asks 2', 'saga asks 3'],
-    [[500, 503], 'unpaid 3', 'saga asks 3'],
-    [[500, 429, 401], 'unpaid 3', 'OUTCOME_UNKNOWN 3'],
+    [[500, 200], 'paid 2'],
+    [[500, 409, 200], 'paid 3'],
+    [['cut', 409], 'saga asks 3'],
+    [[500, 503], 'saga asks 3'],
+    [[500, 429, 401], 'OUTCOME_UNKNOWN 3'],
   ]));
 
 test('only a status that is mapped by its number ends doubt', async () => {
   await check('mapped', [
-    [[400], 'declined 1', 'declined 1'],
-    [[501], 'unpaid 1', 'unpaid 1'],
-    [[502], 'unpaid 3', 'saga asks 3'],
-    [['cut', 402], 'declined 2', 'declined 2'],
-    [['cut', 403], 'saga asks 2', 'unpaid 2'],
-    [[500, 400], 'declined 2', 'OUTCOME_UNKNOWN 2'],
-    [[500, 409, 200], 'declined 2', 'paid 3'],
+    [[400], 'declined 1'],
+    [[501], 'unpaid 1'],
+    [[502], 'saga asks 3'],
+    [['cut', 402], 'declined 2'],
+    [['cut', 403], 'unpaid 2'],
+    [[500, 400], 'OUTCOME_UNKNOWN 2'],
+    [[500, 409, 200], 'paid 3'],
   ]);
   await check('lenient', [
-    [[404], 'paid 1', 'paid 1'],
-    [[500], 'paid 1', 'OUTCOME_UNKNOWN 1'],
+    [[404], 'paid 1'],
+    [[500], 'OUTCOME_UNKNOWN 1'],
   ]);
 });
 
 test('a GET is never in doubt', () =>
   check('reading', [
-    [[500], 'unpaid 3', 'unpaid 3'],
-    [[500, 409], 'unpaid 2', 'unpaid 2'],
-    [[504], 'saga asks 3', 'unpaid 3'],
+    [[500], 'unpaid 3'],
+    [[500, 409], 'unpaid 2'],
+    [[504], 'unpaid 3'],
   ]));

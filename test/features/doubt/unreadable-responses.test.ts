@@ -15,7 +15,7 @@ const page = (status) => [status, '<html>hush</html>', { 'content-type': 'text/h
 let shop;
 before(async () => {
   shop = await startShop();
-  for (const edition of [5, 6]) await shop.deploy(edition, { bank }, { pay: flow });
+  await shop.deploy({ bank }, { pay: flow });
 });
 after(() => shop.stop());
 
@@ -29,7 +29,7 @@ for (const [name, answer, cause] of [
   ['the page of a mapped status', page(402), /variables of status 402 .* body.why cannot be computed/],
 ] as const) {
   test(`a field of ${name} raises an incident that no handler takes, and a retry keeps the key`, async () => {
-    const { id, state, sent, incident } = await shop.order('pay6', [answer, 200]);
+    const { id, state, sent, incident } = await shop.order('pay', [answer, 200]);
     assert.deepEqual([state, sent], ['EXPRESSION_FAILED', 1]);
     assert.match(incident.message, cause);
     assert.doesNotMatch(incident.message, /hush/);
@@ -40,8 +40,3 @@ for (const [name, answer, cause] of [
     assert.deepEqual([repaired.sent, new Set(shop.keysOf(id)).size], [2, 1]);
   });
 }
-
-test('edition 5 goes on with null', async () => {
-  const { state, payment } = await shop.order('pay5', [page(200)]);
-  assert.deepEqual([state, payment], ['paid', { id: null, note: null }]);
-});

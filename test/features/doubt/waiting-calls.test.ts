@@ -19,9 +19,12 @@ const beside = (...branches) => `{ parallel: [${branches.map((steps) => `[${step
 const each = (id, count, steps, more = '') =>
   `{ for-each: item, id: ${id}, in: '=for n in 1..${count} return n', ${more} steps: [${steps}] }`;
 
-const packageOf = (steps, edition, pay = '') =>
+const READS = 'request: { method: GET }';
+const READS_ONCE = `effect: once, ${READS}`;
+
+const packageOf = (steps, pay) =>
   modelOf({
-    'package.yaml': `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`,
+    'package.yaml': `labels: { tenant: t, module: m, version: '1' }`,
     'channels.yaml': `channels:
   - { name: pay, transport: http, bind: 'https://bank.example/pay', ${pay} }
   - { name: ship, transport: http, bind: 'https://bank.example/ship' }
@@ -31,9 +34,9 @@ const packageOf = (steps, edition, pay = '') =>
     ...(typeof steps === 'string' ? { 'flows/p.yaml': `steps: [${steps}]` } : steps),
   });
 
-/** Each version is an edition, and the further keys of the channel `pay`. */
-function started(steps, request = FAILED, versions = [[6]], more = {}) {
-  const models = versions.map((version) => packageOf(steps, ...version));
+/** Each version is given by the further keys of the channel `pay`. */
+function started(steps, request = FAILED, versions = [''], more = {}) {
+  const models = versions.map((version) => packageOf(steps, version));
   const calls = new CallTargets(
     new Map(models.map((model, at) => [[DEPLOYMENT_ID, NEXT_ID][at], model])),
     [],
@@ -116,17 +119,10 @@ test('a move past the held step lets the next request on that channel go', () =>
 test('the stricter version of a migration holds the path of an earlier event', () => {
   const steps = beside(call('first'), `${TIMER}, ${ERRAND}, ${call('again')}`);
   for (const [versions, expected] of [
-    [[[5], [6]], HELD],
-    [[[6], [5]], HELD],
-    [[[5], [5, 'effect: once']], HELD],
-    [[[5], [5, 'key-lifetime: PT1H']], null],
-    [
-      [
-        [5, 'request: { method: GET }'],
-        [6, 'request: { method: POST }'],
-      ],
-      null,
-    ],
+    [['', ''], HELD],
+    [[READS, READS_ONCE], HELD],
+    [['effect: once', ''], HELD],
+    [[READS, 'request: { method: POST }'], null],
   ]) {
     const instance = afterErrand(migrated(fired(started(steps, FAILED, versions))));
     assert.equal(instance.failureCode, expected, JSON.stringify(versions));
@@ -135,8 +131,8 @@ test('the stricter version of a migration holds the path of an earlier event', (
 
 test('the calls of a wide loop hold a later step, also under effect: once and after a migration', () => {
   const steps = beside(each('old', 3, call('first', 'pay', 'item')), `${TIMER}, ${ERRAND}, ${call('again')}`);
-  assert.equal(afterErrand(fired(started(steps, FAILED, [[5, 'effect: once']]))).failureCode, HELD);
-  assert.equal(afterErrand(migrated(fired(started(steps, FAILED, [[5], [6]])))).failureCode, HELD);
+  assert.equal(afterErrand(fired(started(steps, FAILED, ['effect: once']))).failureCode, HELD);
+  assert.equal(afterErrand(migrated(fired(started(steps, FAILED, [READS, READS_ONCE])))).failureCode, HELD);
 });
 
 test('a turn judges each waiting call once, however many requests it makes', () => {
@@ -261,14 +257,18 @@ test('after a migration, a timer holds any request that may equal a slow call', 
     ['ship', null],
   ]) {
     const steps = beside(SLOW, `${TIMER}, ${call('again', channel)}`);
-    assert.equal(fired(migrated(started(steps, HEALTHY, [[5], [6]]))).failureCode, expected, channel);
+    assert.equal(
+      fired(migrated(started(steps, HEALTHY, [READS, READS_ONCE]))).failureCode,
+      expected,
+      channel,
+    );
   }
 });
 
 test('a history that cannot be read leaves every call in doubt after a migration', () => {
   for (const [versions, expected] of [
-    [[[5], [6]], HELD],
-    [[[6], [6]], null],
+    [[READS, READS_ONCE], HELD],
+    [['', ''], null],
   ]) {
     const instance = started(`${SLOW}, ${TIMER}, ${call('again')}`, HEALTHY, versions, {
       history: () => null,
@@ -287,5 +287,20 @@ test('a loop that must read a wide one at each request gets a warning, and a sin
     const steps = beside(each('old', 500, call('first', 'pay', 'item'), more), `${TIMER}, ${later}`);
     const { effects } = fired(started(steps, HEALTHY));
     assert.equal(effects.filter(({ event }) => event === 'wideLoop').length, expected);
+  }
+});
+
+test('a call that was stored without a digest is not repeated after its timeout while it is in doubt', () => {
+  const handler = `{ code: SUTRA.CALL.TIMEOUT, steps: [${call('again')}] }`;
+  for (const [pay, request, expected] of [
+    ['', FAILED, HELD],
+    ['', { busyUntilMs: null, isInDoubt: false }, null],
+    [READS, FAILED, null],
+  ]) {
+    const instance = started(`{ try: [${call('first')}], on-error: ${handler} }`, request, [pay]);
+    const waits = instance.snapshot.waits.map(({ digest: _, ...wait }) => wait);
+    instance.snapshot = { ...instance.snapshot, waits };
+    instance.mustAdvance({ kind: 'timer', waitId: waits.find(({ kind }) => kind === 'timer').id });
+    assert.equal(instance.failureCode, expected, pay);
   }
 });

@@ -19,16 +19,15 @@ const NEWS_OR_DEADLINE = {
 };
 
 /** Ends the waits with these ids in turn, and returns the first reply to each sender that waits. */
-function repliesOf(steps, ids, { edition = 4, start = 'on-persist' } = {}) {
+function repliesOf(steps, ids, { start = 'on-persist' } = {}) {
   const modes = { start, payer: 'on-complete', other: 'on-complete', news: 'on-persist' };
   const files = {
-    'package.yaml': { labels: { tenant: 't', module: 'm', version: '1' }, edition },
+    'package.yaml': { labels: { tenant: 't', module: 'm', version: '1' } },
     'channels.yaml': {
       channels: Object.entries(modes).map(([name, mode]) => ({ name, transport: 'http', 'ack-mode': mode })),
     },
     'flows/main.yaml': { steps: [{ start: 'start', id: 'begin' }, ...steps] },
     'flows/listen.yaml': { steps: [wait('news')] },
-    'flows/sleep.yaml': { steps: [timer('deadline')] },
   };
   const { model, findings } = compilePackage(
     Object.entries(files).map(([path, data]) => ({ path, content: Buffer.from(JSON.stringify(data)) })),
@@ -65,40 +64,8 @@ function repliesOf(steps, ids, { edition = 4, start = 'on-persist' } = {}) {
   return replies;
 }
 
-for (const [name, steps, ids, options] of [
-  ['a timer that wins', [race(...LATE)], 'payer deadline'],
-  ['a timer that wins, under edition 1', [race(...LATE)], 'payer deadline', { edition: 1 }],
-  ['an end', [race(timer('deadline'), { end: 'over', reply: '="late"' })], 'payer deadline'],
-  ['a branch that wins in a later turn', [race(...LATE, timer('tidy'))], 'payer deadline tidy'],
-  ['the winner, and no later one', [race(...LATE, reply('second')), reply('third')], 'payer deadline'],
-  ['a nested race', [race({ parallel: { any: [[wait('news')], LATE] } })], 'payer deadline'],
-  ['a race that follows a message', [wait('news'), race(...LATE)], 'news payer deadline'],
-  ['the timeout of a message that never came', [race(NEWS_OR_DEADLINE)], 'payer deadline'],
-  ['a branch whose called flow takes no message', [race({ flow: 'sleep' }, reply('late'))], 'payer deadline'],
-  [
-    'a branch that then fails',
-    [{ try: [{ parallel: [PAYING, [...LATE, { fail: 'LATE' }]] }], 'on-error': { steps: [] } }],
-    'payer deadline',
-  ],
-  [
-    'a timer, once the first sender has its own',
-    [reply('opened'), race(...LATE)],
-    'payer deadline',
-    { start: 'on-complete' },
-  ],
-] as const) {
-  test(`a payer who loses gets the reply of ${name}`, () => {
-    assert.equal(repliesOf(steps, ids, options).payer, 'late');
-  });
-}
-
-test('every sender that loses gets the reply', () => {
-  const steps = [{ parallel: { any: [PAYING, LATE, [wait('other'), timer('rest')]] } }];
-  assert.deepEqual(repliesOf(steps, 'payer other deadline'), { payer: 'late', other: 'late' });
-});
-
 for (const [name, steps, ids, expected, options] of [
-  ['under edition 5', [race(...LATE)], 'payer deadline', {}, { edition: 5 }],
+  ['that reaches nobody', [race(...LATE)], 'payer deadline', {}],
   [
     'if the first sender waits for it',
     [race(...LATE)],
