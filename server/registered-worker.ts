@@ -68,7 +68,7 @@ export interface RegisteredWorkerOptions {
   readonly log: Log;
 }
 
-type Outcome = { readonly result: unknown; readonly hasSeenStop: boolean } | { readonly thrown: unknown };
+type Outcome = { readonly result: unknown } | { readonly thrown: unknown };
 
 interface Call {
   readonly outcome: Promise<Outcome>;
@@ -249,10 +249,9 @@ export class RegisteredWorker implements Service {
       });
       try {
         const result = await registered(seen.body, given);
-        const hasSeenStop = usage.hasTakenSignal && isInterrupted(task, work.signal);
-        if (hasSeenStop) this.#checkReturn(task, result);
+        if (usage.hasTakenSignal && isInterrupted(task, work.signal)) this.#checkReturn(task, result);
         requireWhole(result, 'the result', this.#options.log);
-        return { result, hasSeenStop };
+        return { result };
       } catch (thrown) {
         if (isBpmnError(thrown))
           requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
@@ -325,7 +324,7 @@ export class RegisteredWorker implements Service {
       if (outcome.result === undefined)
         warnOfMissingResult(deployments.loadedModel(task.deploymentId), task, '{}', log);
       cause = await this.#settle(lock, () =>
-        tasks.complete({ ...outcome, result: jsonResult(outcome.result ?? {}), ...completion }),
+        tasks.complete({ result: jsonResult(outcome.result ?? {}), ...completion }),
       );
     } else if (isBpmnError(thrown)) {
       cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));

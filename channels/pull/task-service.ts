@@ -28,7 +28,6 @@ import {
 } from '../../engine/ports/task-completion.ts';
 import { reopenDeployments } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { markToldToStop } from '../../engine/store/instances/interrupted-calls.ts';
 import { discardTask } from '../../engine/store/instances/withdrawals.ts';
 import { adjustTask, type TaskAdjustment } from '../../engine/store/tasks/adjust.ts';
 import {
@@ -321,8 +320,6 @@ export class TaskService {
 
   /** The Camunda APIs retry a task by setting its retries. With `effect: once` a client must not do that in passing. */
   async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
-    // A Camunda 8 worker extends its lock by this way, without saying who it is.
-    if (change.lockDurationMs !== null) await markToldToStop(this.#options.database, taskId);
     const { lockStatus, task } = await this.#explain(taskId);
     const { retries } = change;
     if (task === undefined || retries === null) throw taskRefusal('LOCK_LOST', taskId);
@@ -453,7 +450,6 @@ function completionCall(completion: TaskCompletion): TaskCall {
   return callOf(completion, {
     kind: 'completed',
     result: completion.result,
-    hasSeenStop: completion.hasSeenStop,
     hasTimedOut: completion.hasTimedOut,
   });
 }

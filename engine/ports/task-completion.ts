@@ -31,8 +31,6 @@ export interface TaskReport extends LockProof {
 export interface TaskCompletion extends TaskReport {
   /** Without a result, the original request's body and content type are delivered as the answer. */
   readonly result: TaskResult | null;
-  /** The worker says whether its handler has seen that the call was interrupted. Otherwise the engine goes by what it has told. */
-  readonly hasSeenStop?: boolean | null | undefined;
   /** The handler could see the call's deadline pass by the worker's clock, and may have stopped halfway. */
   readonly hasTimedOut?: boolean | undefined;
 }
@@ -78,7 +76,7 @@ export interface Failed {
 
 /** An outcome goes to the task's instance or run, and the task is then deleted. */
 export type Outcome =
-  | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result' | 'hasSeenStop' | 'hasTimedOut'>)
+  | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result' | 'hasTimedOut'>)
   | ({ readonly kind: 'bpmnError' } & Omit<TaskBpmnError, keyof TaskReport>)
   /** This outcome is for a call with `q:retry`, which makes a new task for its next attempt. */
   | ({ readonly kind: 'callFailed' } & CallFailure);

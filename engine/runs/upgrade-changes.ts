@@ -40,7 +40,6 @@ const NAMES: Readonly<Record<string, string | null>> = {
   isInterrupted: null,
   isInDoubt: null,
   doubt: null,
-  wasToldToStop: null,
   probe: null,
   terminalPartId: null,
   // Release 0.8.0 stored these two, which hold for every task.

@@ -3,7 +3,6 @@ import type { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { TaskCall } from '../ports/task-completion.ts';
-import { markToldToStop } from '../store/instances/interrupted-calls.ts';
 import type { TaskClaimant } from '../store/tasks/lock.ts';
 import { findReceipts, type FoundReceipt } from '../store/tasks/receipts.ts';
 import { readTasks, type TaskRecord } from '../store/tasks/settle.ts';
@@ -59,10 +58,7 @@ export interface Explanation extends KnownTask {
   readonly refusal: EngineError | null;
 }
 
-/**
- * Finds out why statements that were guarded by a lock changed nothing. The results are in the order of `claimants`. The task of
- * an interrupted call remembers that the holder of its lock is about to hear of the stop.
- */
+/** Finds out why statements that were guarded by a lock changed nothing. The results are in the order of `claimants`. */
 export async function explainTasks(
   runner: StatementRunner,
   claimants: readonly TaskClaimant[],
@@ -72,12 +68,6 @@ export async function explainTasks(
     claimants.map(({ taskId }) => taskId),
   );
   const all = await withReceipts(runner, rows, claimants, ({ state }) => state === 'failed');
-  for (const claimant of claimants) {
-    const known = knownTask(all, claimant.taskId);
-    const { isInterrupted, wasToldToStop } = known.task?.policy ?? {};
-    if (isInterrupted && !wasToldToStop && judgeLock(known, claimant, true) === 'HOLDS_LOCK')
-      await markToldToStop(runner, claimant.taskId);
-  }
   return claimants.map((claimant) => {
     const known = knownTask(all, claimant.taskId);
     const lockStatus = judgeLock(known, claimant);

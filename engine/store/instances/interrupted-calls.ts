@@ -101,18 +101,6 @@ WHERE id = $1::uuid AND policy -> 'isUndoable' IS NOT NULL`,
 /** Lets an undoable call remember that a failed attempt may have had its effect. */
 export const markDeliveryInDoubt = returningNothing<[id: string]>(MARK_DELIVERY_IN_DOUBT);
 
-/** This uses `external_task_pkey`. It updates one row, because waiting for a row while holding others could deadlock with a turn. */
-export const MARK_TOLD_TO_STOP: Statement = {
-  name: 'mark_told_to_stop',
-  text: `
-UPDATE external_task
-SET policy = policy || '{"wasToldToStop": true}'
-WHERE id = $1::uuid AND policy -> 'isInterrupted' IS NOT NULL`,
-};
-
-/** Call this before the worker of an interrupted call is told, so that its result cannot overtake the mark. */
-export const markToldToStop = returningNothing<[taskId: string]>(MARK_TOLD_TO_STOP);
-
 const marking = (table: string): string => `
   UPDATE ${table} AS r
   SET deadline = LEAST(r.deadline, r.created_at),

@@ -101,7 +101,7 @@ export const EXTEND_INTERRUPTED_LOCK: Statement = {
   text: `
 UPDATE external_task AS t
 SET visible_at = LEAST(${lockEnd(EXTENDED_LOCK_END)}, ${LAST_LOCK_END}),
-  policy = ${EXTENDED_POLICY} || jsonb_build_object('wasToldToStop', true, 'lastLockEnd', ${LAST_LOCK_END})
+  policy = ${EXTENDED_POLICY} || jsonb_build_object('lastLockEnd', ${LAST_LOCK_END})
 WHERE ${LOCKED}
   AND ${IS_INTERRUPTED}
   AND t.visible_at < ${LAST_LOCK_END}

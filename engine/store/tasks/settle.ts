@@ -37,8 +37,6 @@ export interface StoredPolicy {
   readonly isInDoubt?: true;
   /** This is the strongest reason to think that a failed attempt of an undoable call had an effect. */
   readonly doubt?: Doubt;
-  /** The engine has told the worker that the call was interrupted, by a cancel or by a refusal. */
-  readonly wasToldToStop?: true;
   /** The task's instance has sensitive values, perhaps by a package of which this replica has not heard. */
   readonly hasSecrets?: true;
   /** The last error quotes sensitive values at these positions. */

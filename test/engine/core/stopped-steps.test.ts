@@ -210,9 +210,12 @@ test('a retry sees the headers and an answer that no variable has taken, and the
 
 test('an operator corrects a kept answer, and a migrated step reads its other fields', () => {
   const stopped = () => {
-    const run = new Run({ main: unnamed('=risk > 80') }, {
-      [NEXT_ID]: { main: unnamed('=score > 80') },
-    });
+    const run = new Run(
+      { main: unnamed('=risk > 80') },
+      {
+        [NEXT_ID]: { main: unnamed('=score > 80') },
+      },
+    );
     return failed(
       answer(run.start(), 'a', inbound({ risk: 'low', score: 5 }, { headers: { cookie: 'C-1' } })),
     );
@@ -246,8 +249,7 @@ for (const [name, [task, finish]] of Object.entries(TASKS))
       [bpmn.start('s'), ...bpmn.undoable(task, undo), late],
       ['s -> a', 'late -> all'],
     );
-    const stopped = () =>
-      failed(finish(new Instance(model).start({ variables })).retry());
+    const stopped = () => failed(finish(new Instance(model).start({ variables })).retry());
     assert.equal(stopped().set({ order: {} }).retry().variables.total, 5);
     const run = stopped().fire('late').answer('undo');
     assert.deepEqual([run.status, run.sends.at(-1).body], ['completed', { total: 5 }]);

@@ -50,9 +50,7 @@ const TURN_CODES = [
 const FAILURE_REPORT = { isFailureReport: true };
 
 const stopFlags = {
-  stopSeen: nullish(z.boolean()).describe(
-    'For an `undoable` task: whether the handler could see that the call was interrupted.',
-  ),
+  stopSeen: nullish(z.boolean()).describe('It is accepted, and has no effect.'),
   timedOut: nullish(z.boolean()).describe(
     "The handler was told to stop at the task's `deadline`, so its result never completes the call.",
   ),
@@ -79,7 +77,6 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
     result: resultOf(
       given.result === null && given.resultBase64 !== null ? { ...given, result: undefined } : given,
     ),
-    hasSeenStop: given.stopSeen,
     hasTimedOut: given.timedOut === true,
   });
   const viewOf = (completed: TaskAnswer): unknown => outcomeView(completed, 'COMPLETED');

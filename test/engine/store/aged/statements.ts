@@ -86,7 +86,7 @@ export const USUAL = names(`
   lock_operation_items lock_outbox_rows lock_records lock_replaceable_jobs lock_requests lock_run_tasks lock_runs
   lock_schedule lock_sent lock_signal_deliveries lock_sticky_task lock_task lock_tasks_for_completion lock_timers
   lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
-  mark_told_to_stop mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
+  mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
   adopt_channel_terms
   move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due
   next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks

@@ -72,7 +72,6 @@ export class CoreTasks {
     const lockStatus = judgeLock(known, claimantOf({ taskId, workerId, lockToken }), true);
     if (lockStatus !== 'HOLDS_LOCK' || !known.task.isLockCurrent) return false;
     const row = this.rows.get(taskId);
-    if (row.policy.isInterrupted) row.policy = { ...row.policy, wasToldToStop: true };
     this.#lockFor(row, lockMs);
     return true;
   }
