@@ -45,6 +45,8 @@ const NAMES: Readonly<Record<string, string | null>> = {
   // Release 0.8.0 stored these two, which hold for every task.
   hasFreeProbes: null,
   mayChain: null,
+  // Releases before 0.9.0 stored this mark, which nothing reads.
+  wasToldToStop: null,
 };
 
 export function upgradeChanges(now: Standing, upgraded: Standing): readonly string[] {
