@@ -8,10 +8,13 @@ for (const { command, name } of retiredFlags) {
   it(`sutra ${command} accepts ${name}, and hides it`, async () => {
     const words = command.split(' ');
     // Only the first unknown option is named, so the retired one has passed. Nothing is run.
-    assert.match((await sutra([...words, name, '--other'])).stderr, /^error: unknown option '--other'/);
+    assert.match(
+      (await sutra([...words, ...name.split(' '), '--other'])).stderr,
+      /^error: unknown option '--other'/,
+    );
     const { code, stdout } = await sutra([...words, '--help']);
     assert.equal(code, 0);
-    assert.ok(!stdout.includes(name));
+    assert.ok(!stdout.includes(name.split(' ')[0]));
   });
 }
 

@@ -492,7 +492,11 @@ const invoiceChanges = {
   'a first handshake': [{}, handshake('a'), null],
   'another handshake': [handshake('a'), handshake('b'), /handshake has changed/],
   'a removed handshake': [handshake('a'), {}, /handshake is gone/],
-  'a further query parameter': [onInvoices({ query: ['a'] }), onInvoices({ query: ['b', 'a'] }), null],
+  'another order of query parameters': [
+    onInvoices({ query: ['a', 'b'] }),
+    onInvoices({ query: ['b', 'a'] }),
+    null,
+  ],
   'a removed query parameter': [onInvoices({ query: ['a'] }), {}, /query no longer has "a"/],
   'another codec': [{}, onInvoices({ codec: 'xml' }), /codec/],
   'another ack-mode': [{}, onInvoices({ 'ack-mode': 'on-complete' }), /ack-mode/],

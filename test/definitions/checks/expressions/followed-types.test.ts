@@ -10,7 +10,7 @@ import { STORING, typedPackage, WITH_XSD } from './typed-flow.ts';
 const when = (condition) => ({ choose: [{ when: `=${condition}`, steps: ['end'] }] });
 const assess = { call: 'assess', output: 'risk' };
 const check = { call: 'check', output: 'risk' };
-const notify = { call: 'notify' };
+const notify = { call: 'notify', merge: true };
 const transfer = (input = {}, output = 'receipt') => ({
   call: 'transfer',
   input: { iban: '="x"', amount: '=1', ...input },
@@ -20,6 +20,7 @@ const sellers = (steps, more = {}) => ({ 'for-each': 'seller', in: '=payout.sell
 const approval = { 'user-task': 'Approve', form: 'approval' };
 const review = { 'user-task': 'Review', form: 'review' };
 const called = (...steps) => ({ 'flows/child.yaml': { steps } });
+const sharing = (...steps) => ({ 'flows/child.yaml': { variables: { risk: { shared: true } }, steps } });
 const suspicious = when('risk.«suspicious|suspicous»');
 const meant = /no property 'suspicous'; did you mean 'suspicious'/;
 
@@ -57,13 +58,18 @@ const rows = [
   ['a result in an undo step', [{ ...assess, compensate: [suspicious] }, { compensate: 'all' }], meant],
   [
     'a result of a parallel branch',
-    [{ parallel: [[assess], [{ wait: { timer: 'PT1M' } }, suspicious]] }],
+    [],
     meant,
+    sharing({ parallel: [[assess], [{ wait: { timer: 'PT1M' } }, suspicious]] }),
   ],
   [
     'a result of a handler that runs beside',
-    [{ try: [transfer(), suspicious], 'on-timeout': { after: 'PT1M', continue: true, steps: [assess] } }],
+    [],
     meant,
+    sharing({
+      try: [transfer(), suspicious],
+      'on-timeout': { after: 'PT1M', continue: true, steps: [assess] },
+    }),
   ],
   [
     'a result of the previous run of a loop',
@@ -85,7 +91,11 @@ const rows = [
     ],
     meant,
   ],
-  ['a merged result', [{ call: 'assess' }, when('«suspicious|dubious»')], /no variable 'dubious'/],
+  [
+    'a merged result',
+    [{ call: 'assess', merge: true }, when('«suspicious|dubious»')],
+    /no variable 'dubious'/,
+  ],
   [
     'a variable that is used again',
     [assess, transfer({}, 'risk'), when('risk.«reference|level» = "a"')],
@@ -116,7 +126,7 @@ const rows = [
     WITH_XSD,
   ],
   ['an item', [sellers([when('seller.«share|part» > 1')])], /no property 'part'/],
-  ['an item after its loop', [sellers([assess]), when('«risk|seller» = null')], /'seller' is not set here/],
+  ['an item after its loop', [sellers([assess]), when('«payout|seller» = null')], /'seller' is not set here/],
   [
     'collected results',
     [sellers([transfer()], { collect: { receipts: 'receipt' } }), when('receipts[1].«reference|id» = "a"')],
@@ -153,14 +163,18 @@ const rows = [
     [{ decide: 'terms', output: 'terms' }, notify, when('terms.«days|dais» > 1')],
     /no property 'dais'/,
   ],
-  ['the values of a decision', [{ decide: 'terms' }, when('tier = "«gold|Gold»"')], /"Gold" is not among/],
+  [
+    'the values of a decision',
+    [{ decide: 'terms', merge: true }, when('tier = "«gold|Gold»"')],
+    /"Gold" is not among/,
+  ],
   [
     'the input of a called flow',
     [assess, { flow: 'child', input: { risk: '=risk' } }],
     meant,
     called(suspicious),
   ],
-  ['all variables of a called flow', [{ flow: 'child' }, suspicious], meant, called(assess)],
+  ['all variables of a called flow', [{ flow: 'child', merge: true }, suspicious], meant, called(assess)],
   [
     'the output of a called flow',
     [{ flow: 'child', output: { risk: '=risk' } }, suspicious],
@@ -231,7 +245,11 @@ test('a chain of thousands of assignments neither overflows the stack nor runs w
 });
 
 test('the generated types have loop items, collected results, fields of forms and outputs of decisions', () => {
-  const steps = [sellers([transfer()], { collect: { receipts: 'receipt' } }), approval, { decide: 'terms' }];
+  const steps = [
+    sellers([transfer()], { collect: { receipts: 'receipt' } }),
+    approval,
+    { decide: 'terms', merge: true },
+  ];
   const text = packageTypes(compilePackage(typedPackage(steps)).model);
   for (const line of [
     '"seller"?: { "iban": string; "share": number; "note"?: string | null };',

@@ -67,7 +67,11 @@ for (const [name, steps, expected] of [
   ],
   ...[EXHAUSTED, 'SUTRA.OUTBOX.REFUSED'].flatMap((code) => [
     [`${code} without a retry`, tried('{ call: api }', code), ['ERROR_NEVER_THROWN']],
-    [`${code} with attempts`, tried('{ call: api, retry: 2 }', code), []],
+    [
+      `${code} with attempts`,
+      tried('{ call: api, retry: 2 }', code),
+      code === EXHAUSTED ? ['DOUBT_REACHES_HANDLER'] : [],
+    ],
     [`${code} with max-attempts`, tried('{ call: api, retry: { max-attempts: 2 } }', code), []],
     [
       `compensate after ${code}`,

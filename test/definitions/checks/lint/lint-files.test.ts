@@ -45,7 +45,7 @@ ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b',
 <intermediateCatchEvent id="t"><timerEventDefinition id="td"><timeDuration>="5 minutes"</timeDuration></timerEventDefinition></intermediateCatchEvent>
 ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 't')}`,
   secret: `<extensionElements><q:variables><q:variable name="salary" sensitive="true"/></q:variables></extensionElements>
-<scriptTask id="y"><script>={yearly: salary * 12}</script></scriptTask>`,
+<scriptTask id="y"><script>=context put({}, string(today()), salary)</script></scriptTask>`,
   arrows: `<userTask id="u"/><task id="a"/><task id="b"/>${flow('u', 'a')}${flow('u', 'b')}
 <task id="f"/><task id="c"/><task id="d"/>${flow('f', 'c')}${flow('f', 'd')}${flow('c', 'd')}`,
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,

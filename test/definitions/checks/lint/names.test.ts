@@ -134,7 +134,9 @@ for (const [name, steps, edit = ['order.id', 'order.note']] of [
   ['a required input', PAY],
   [
     'the test of an if',
-    pay(`to: '=if order.id > "M" then "x" else "y"', memo: '=if order.note > "" then order.note else "-"'`),
+    pay(
+      `to: '=if order.id > "M" then "x" else "y"', memo: '=if order.note != null then order.note else "-"'`,
+    ),
   ],
   [
     'an input that is named after a required field',

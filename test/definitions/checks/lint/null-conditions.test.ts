@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { inbound, Instance } from '../../../engine/core/instance.ts';
-import { callsOf, lint, modelOf, STRICT } from '../../notations/flows/flow-package.ts';
+import { callsOf, lint, modelOf } from '../../notations/flows/flow-package.ts';
 
 const number = { type: 'number' };
 const objectOf = (properties, ...required) => ({ type: 'object', properties, required });
@@ -30,7 +30,6 @@ const CLAIMS = [
 ];
 
 const packageOf = (steps, more = {}) => ({
-  ...STRICT,
   channels: ['{ name: claims, transport: http, schema: claim }'],
   'schemas/claim/default.json': JSON.stringify(SCHEMA),
   'flows/p.yaml': `steps: [{ start: claims, variable: c }, ${steps}]`,
@@ -69,7 +68,14 @@ const CALLED = {
   'flows/double.yaml': `steps: [${set('m', 'n * 2')}]`,
 };
 
+/** In these flows, a step before the condition computes with the null. */
+const FAILING_EARLIER = [
+  [set('net', 'c.amount - c.excess'), set('o', '{net: net}'), when('o.net > 1')],
+  ["{ flow: double, input: { n: '=c.excess' }, output: { m: =m } }", when('m > 1')],
+];
+
 for (const steps of [
+  ...FAILING_EARLIER,
   when('c.amount - c.excess > 1000'),
   when('c.amount - sum(c.paid) > 1000'),
   when('c.amount > c.limit'),
@@ -88,7 +94,6 @@ for (const steps of [
   when('c.excess != null or c.excess > 1'),
   when('abs(c.excess) in [1..5]'),
   when('count(c.paid) >= 0 and min(c.paid) > 1'),
-  [set('net', 'c.amount - c.excess'), set('o', '{net: net}'), when('o.net > 1')],
   [when('c.excess = null', set('note', '1')), when('c.excess > 1')],
   [set('l', '[]'), each('c.paid', set('l', 'append(l, i)')), when('sum(l) > 1')],
   [each('c.paid', set('x', 'i'), 'collect: { xs: x }'), when('mean(xs) > 1')],
@@ -97,11 +102,13 @@ for (const steps of [
   each('c.lines', set('x', '1'), "until: '=c.excess > 1'"),
   `{ repeat: { until: '=c.excess >= 0' }, steps: [${set('x', '1')}] }`,
   "{ flow: check, input: { n: '=c.excess' } }",
-  ["{ flow: double, input: { n: '=c.excess' }, output: { m: =m } }", when('m > 1')],
 ]) {
   test(`lint names the null in ${steps}, and its remedy removes it`, () => {
     const files = packageOf(steps, CALLED);
-    assert.deepEqual(failuresOf(files), ['SUTRA.CORE.CONDITION_NOT_BOOLEAN']);
+    const code = FAILING_EARLIER.includes(steps)
+      ? 'SUTRA.CORE.EXPRESSION_FAILED'
+      : 'SUTRA.CORE.CONDITION_NOT_BOOLEAN';
+    assert.deepEqual(failuresOf(files), [code]);
     const findings = findingsOf(files);
     assert.deepEqual(
       findings.map(({ isAdvice }) => isAdvice),
@@ -119,7 +126,6 @@ for (const steps of [
   when('c.excess > 1 and not(c.excess = null)'),
   when('c.excess = null or c.excess > 1'),
   when('c.excess instance of number and c.excess > 1'),
-  when('(c.excess > 1) = true'),
   when('c.car != null and c.car.age > 1'),
   when('c.car.value != null and c.car.value > c.car.age'),
   when('count(c.paid) > 0 and max(c.paid) > c.paid[1]'),
@@ -135,7 +141,6 @@ for (const steps of [
   [set('e', 'c.excess'), when('e = null', set('e', '0')), when('e > 1')],
   [set('e', 'c.excess'), when('c.excess = null', set('e', '0')), when('e > 1')],
   [set('e', '0'), when('c.excess != null', set('e', 'c.excess')), when('e > 1')],
-  [set('net', 'c.amount - c.excess'), when('c.excess != null', when('net > 1'))],
   [set('has', 'c.excess != null'), when('has and c.excess > 1')],
   [set('n', 'count(c.paid)'), when('n > 0', when('sum(c.paid) > 1'))],
   [set('l', '[]'), each('c.lines', set('l', 'append(l, i.price)')), when('sum(l) > 1')],
@@ -158,12 +163,22 @@ for (const steps of [
   });
 }
 
+test('lint names no condition where only the operand of another value is null', () => {
+  for (const steps of [
+    when('(c.excess > 1) = true'),
+    [set('net', 'c.amount - c.excess'), when('c.excess != null', when('net > 1'))],
+  ]) {
+    const files = packageOf(steps);
+    assert.deepEqual([findingsOf(files), failuresOf(files)], [[], ['SUTRA.CORE.EXPRESSION_FAILED']]);
+  }
+});
+
 test('after the remedy, a large claim without advances is reviewed', () => {
   const files = packageOf([set('net', 'c.amount - sum(c.paid)'), when('net > 1000')]);
   const [finding] = findingsOf(files);
   assert.equal(
     finding.message,
-    'This condition may be null, which raises an incident: `sum(c.paid)` in "set-net" is null if the list is empty; write `sum(append(c.paid, 0))` in its place.',
+    'This condition may be null, which raises an incident: `sum(c.paid)` in "set" at line 1 is null if the list is empty; write `sum(append(c.paid, 0))` in its place.',
   );
   assert.deepEqual(callsOf(runsOf(withRemedy(files, finding))[0]), ['review']);
 });

@@ -60,7 +60,7 @@ describe('the names of elements in findings', () => {
   it('a further line explains an id that the message does not', () => {
     const files = packageOf({ 'bpmn/claim.bpmn': model('name="Large?"').replace('amount > 5', 'amount >') });
     const finding = withCode(lintFiles(files), 'SYNTAX_INVALID');
-    const name = 'sequenceFlow after "Large?"';
+    const name = 'sequenceFlow from "Large?"';
     assert.equal(formatFindings([finding]).split('\n')[1], `    Flow_0bbbbbb is the ${name}.`);
     assert.deepEqual(JSON.parse(formatFindingsJson([finding], {})).findings[0].names, { Flow_0bbbbbb: name });
   });

@@ -65,7 +65,7 @@ for (const [ending, steps, run] of [
     (p) => booked(p).fire('t'),
   ],
 ]) {
-  const advice = `${ending}, nothing runs its undo steps ("call-unbook"); declare inputs in the flow "q"`;
+  const advice = `${ending}, nothing runs its undo steps ("call: unbook"); declare inputs in the flow "q"`;
   const direct = flow(steps, calledOf(SETTLE));
   test(`the undo step of a flow without inputs does not run if that ${ending}`, () =>
     calls(run, 'book sign')(instanceOf(direct)));

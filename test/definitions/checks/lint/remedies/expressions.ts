@@ -50,6 +50,7 @@ const chain = (from, length) =>
     .reverse()
     .join(', ')} } }`;
 const repeated = (step) => `{ repeat: { at-most: 2 }, steps: [${step}] }`;
+const declared = (from, length) => Array.from({ length }, (_, index) => `v${from + index}: {}`).join(', ');
 const PARTS = Array.from({ length: 10 }, (_, index) => index);
 remedy(
   'Split the largest process',
@@ -57,7 +58,10 @@ remedy(
   {
     ...flow(`{ set: { v0: 1 } }, ${PARTS.map((part) => `{ flow: q${part} }`).join(', ')}, { call: use }`),
     ...Object.fromEntries(
-      PARTS.map((part) => [`flows/q${part}.yaml`, `steps: [${repeated(chain(part * 150, 150))}]`]),
+      PARTS.map((part) => [
+        `flows/q${part}.yaml`,
+        `variables: { ${declared(part * 150, 150)} }\nsteps: [${repeated(chain(part * 150, 150))}]`,
+      ]),
     ),
   },
   calls(start, 'use'),

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { declaredSensitiveNames } from '../../../../../definitions/package/sensitive-names.ts';
 import { decodeBody } from '../../../../../engine/codec/codec.ts';
 import { instanceOf, lint, PACKAGE } from '../../../notations/flows/flow-package.ts';
+import { bpmn, path, START } from './bpmn-parts.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
 const caught = (steps, code) =>
@@ -384,7 +385,13 @@ remedy(
 );
 remedy(
   'put its result into one variable',
-  declaring('pin: { sensitive: true }', `{ set: '=context put({}, string(today()), pin)' }, { call: a }`),
-  [/set: '(.*?)'/, "set: { x: '$1' }"],
+  bpmn([
+    '<extensionElements><q:variables><q:variable name="pin" sensitive="true"/></q:variables></extensionElements>',
+    START,
+    '<scriptTask id="s"><script>=context put({}, string(today()), pin)</script></scriptTask>',
+    '<userTask id="u"><extensionElements><q:userTask assignee="ann"/></extensionElements></userTask>',
+    path('start', 's', 'u'),
+  ]),
+  [/=(context put.*pin\))/, '={x: $1}'],
   (p) => assert.deepEqual(declaredSensitiveNames([p.process]), ['pin', 'x']),
 );
