@@ -37,9 +37,6 @@ export const NEWEST_EDITION: Edition = 6;
 /** The edition that we recommend for other engines' files. It has all their rules, and later ones add rules that they lack. */
 export const VENDOR_EDITION: Edition = 5;
 
-/** `sutra lint --to-edition` takes these editions. */
-export const TARGET_EDITIONS: readonly Edition[] = [5, 6];
-
 /** The edition of the packages that the engine generates for runs. It never changes, because stored jobs depend on it. */
 export const GENERATED_EDITION: Edition = 6;
 
@@ -189,16 +186,6 @@ export function haveSameEdition(
   other: { readonly edition: Edition },
 ): boolean {
   return one.edition === other.edition;
-}
-
-/**
- * The advice for a place where the package's edition gives a result that its author is unlikely to have meant.
- * @param effect what happens there, without a full stop
- * @param target the first of `TARGET_EDITIONS` that changes it
- */
-export function keptMeaning(effect: string, target: Edition = 5) {
-  const message = `under this package's edition, ${effect}; edition ${target} changes this and more, which sutra lint --to-edition ${target} lists`;
-  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
 }
 
 /** Returns undefined unless a package can name this edition. */

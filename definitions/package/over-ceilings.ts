@@ -6,12 +6,12 @@ import { growingDelayMs } from '../../base/backoff.ts';
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { asAdvice } from '../advice.ts';
 import type { ServiceTask } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { backoffOfTask, type RetrySettings } from '../model/retry.ts';
 import { serviceOf } from '../model/service-policy.ts';
 import type { Backoff } from '../model/task-contract.ts';
-import { asAdvice } from '../new-findings.ts';
 import { hasService, transportKindOf } from '../notations/channels/transports.ts';
 
 export interface RetryCeilings {

@@ -12,6 +12,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { asAdvice } from '../advice.ts';
 import { warning } from '../checks/lint/lint-check.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, type Expression } from '../feel/ast.ts';
@@ -26,7 +27,6 @@ import type { TimerDefinition } from '../model/timer-definition.ts';
 import type { UserTaskSetting } from '../model/user-task.ts';
 import { expressionsIn, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';
-import { asAdvice } from '../new-findings.ts';
 import {
   ANYTHING,
   derivationsAt,

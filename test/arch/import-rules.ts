@@ -15,7 +15,7 @@ export interface ZoneRule {
 }
 
 const inDefinitions = (paths: readonly string[]): string[] => paths.map((path) => `definitions/${path}`);
-const sharedByRooms = ['codes.ts', 'edition.ts', 'new-findings.ts', 'released-behaviours.ts'];
+const sharedByRooms = ['advice.ts', 'codes.ts', 'edition.ts', 'released-behaviours.ts'];
 /** The rooms of `definitions` are listed from the bottom up. Each imports only those before it. */
 const rooms = ['data', 'feel', 'feel.ts', 'dmn', 'model', 'notations', 'vendors', 'checks', 'package'];
 const below = (room: string): string[] => [
@@ -103,7 +103,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   history: { ours: ['base/get-or-add.ts'], packages: [], importedBy: ['cli', 'console', 'test'] },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
-  // The files at the top hold the editions and the codes, which every room may use.
+  // The files at the top hold the codes and the advice, which every room may use.
   definitions: { ours: ['base'], packages: [] },
   'definitions/data': {
     ours: below('data'),

@@ -1,11 +1,11 @@
-/** The core asks `definitions/model/rules.ts` for a rule by name, so that one table says which engine and edition has it. */
+/** The core asks `definitions/model/rules.ts` for a rule by name, so that one table says which engine has it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rulesOf } from '../../definitions/model/rules.ts';
 import { readSources, type Sources } from './source-files.ts';
 
 const sources = readSources();
-const PRODUCT_OR_EDITION = /camunda|zeebe|operaton|flowable|activiti(?!es)|jbpm|edition|hasBehaviour/i;
+const PRODUCT = /camunda|zeebe|operaton|flowable|activiti(?!es)|jbpm/i;
 const DIALECT_TEST = /\bisCamunda7\b|dialect [!=]== '/;
 
 function filesWith(all: Sources, folder: string, pattern: RegExp): string[] {
@@ -14,8 +14,8 @@ function filesWith(all: Sources, folder: string, pattern: RegExp): string[] {
   );
 }
 
-test('the core names no product and no edition, in its paths, code or comments', () => {
-  assert.deepEqual(filesWith(sources, 'engine/core/', PRODUCT_OR_EDITION), []);
+test('the core names no product, in its paths, code or comments', () => {
+  assert.deepEqual(filesWith(sources, 'engine/core/', PRODUCT), []);
 });
 
 test("the rest of the engine does not test a process's dialect", () => {
@@ -33,12 +33,11 @@ test('every rule of the table is asked for', () => {
   );
 });
 
-test('canary: a product in a path or a comment, and a question about the edition, are found', () => {
+test('canary: a product in a path or a comment is found', () => {
   const all = new Map([
     ['engine/core/zeebe.ts', ''],
     ['engine/core/a.ts', '// As Activiti does.'],
-    ['engine/core/b.ts', "hasBehaviour(process, 'templates');"],
-    ['engine/core/c.ts', '// Both activities ask rules.runsDepthFirst.'],
+    ['engine/core/b.ts', '// Both activities ask rules.runsDepthFirst.'],
   ]);
-  assert.deepEqual(filesWith(all, 'engine/core/', PRODUCT_OR_EDITION), [...all.keys()].slice(0, 3));
+  assert.deepEqual(filesWith(all, 'engine/core/', PRODUCT), [...all.keys()].slice(0, 2));
 });

@@ -8,6 +8,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { asAdvice } from '../../advice.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import {
   checkExpression,
@@ -32,7 +33,6 @@ import {
   type SourceDefinition,
 } from '../../model/model.ts';
 import type { Site, WriteGraph } from '../../model/variables/write-graph.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { checkAtSite } from '../types/check-at-site.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 import type { PayloadTypes } from './payload-types.ts';

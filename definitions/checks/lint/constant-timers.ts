@@ -1,6 +1,7 @@
 /** Reports constant times that are not valid for their timer, have months for minutes, or cannot repeat as they say. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { constantOf } from '../../model/constant-values.ts';
 import {
@@ -12,7 +13,6 @@ import {
 import { nodesOf } from '../../model/paths.ts';
 import { timeOfValue, WANTED_TIMES } from '../../model/time/timer-text.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
-import { asAdvice } from '../../new-findings.ts';
 import {
   bareMonthsOf,
   checkMonths,

@@ -1,9 +1,9 @@
 /** Every check of this folder is a function of the compiled package, and reports only mistakes that it is sure of. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { asAdvice } from '../../new-findings.ts';
 import type { Sample } from '../names/samples.ts';
 import type { LintCode } from './codes.ts';
 

@@ -6,10 +6,10 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { expressionsIn, namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 import { done, entering, TurnGraph, type Moment, type TurnStart } from './turn-graph.ts';

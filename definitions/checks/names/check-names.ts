@@ -2,8 +2,8 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { confirmSamples, SpellingCollector } from './collect-spellings.ts';

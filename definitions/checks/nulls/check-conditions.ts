@@ -1,11 +1,11 @@
 /** Reports conditions that may give null, because of an optional field or an empty list. A wait for a condition may do so. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { untilOfLoop } from '../../model/loop-definition.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import type { Point, WriteGraph } from '../../model/variables/write-graph.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import type { GuardedGraph } from './guarded-graph.ts';

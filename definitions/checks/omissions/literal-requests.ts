@@ -1,9 +1,9 @@
 /** Reports a query parameter or header of an HTTP channel that names an input of its calls, but lacks its `=`. */
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import type { Connector } from '../../model/connector.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
-import { asAdvice } from '../../new-findings.ts';
 import type { LintCheck } from '../lint/lint-check.ts';
 
 /** Matches a name or a path, also in braces as the request's `path` has it. */

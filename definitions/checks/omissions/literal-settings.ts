@@ -1,12 +1,12 @@
 /** Reports a setting of a user task that names a variable but lacks its `=`, and is therefore plain text. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../advice.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { compileExpression, isFeel } from '../../feel.ts';
 import { mayBe } from '../../feel/check/static-type.ts';
 import type { ProcessDefinition, UserTask } from '../../model/model.ts';
 import type { LiteralSetting } from '../../model/user-task.ts';
 import { namesReadIn } from '../../model/variables/reads-and-writes.ts';
-import { asAdvice } from '../../new-findings.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 
 const USER_SETTINGS = ['assignee', 'candidateUsers', 'excludedUsers'];

@@ -5,13 +5,13 @@
  * because decisions are in other files of the package.
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../advice.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';

@@ -1,7 +1,7 @@
 /** Gives advice where a file mixes our settings with another modeler's. It changes nothing of the translation. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../advice.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { asAdvice } from '../../new-findings.ts';
 import { isDocumentation } from '../../notations/bpmn/check/structure.ts';
 import { BPMN_NAMESPACE, FLOW_NAMESPACE_PREFIX, Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';

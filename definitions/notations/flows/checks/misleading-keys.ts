@@ -1,9 +1,9 @@
 /** Gives advice about keys that are accepted, but do not do what they look like. Each finding gives the form that does. */
 import type { Finding } from '../../../../base/engine-error.ts';
+import { asAdvice } from '../../../advice.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
-import { asAdvice } from '../../../new-findings.ts';
 import { allIn } from '../flow-parts.ts';
 import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger } from '../flow.ts';
 

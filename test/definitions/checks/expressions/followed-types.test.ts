@@ -126,7 +126,6 @@ const rows = [
     WITH_XSD,
   ],
   ['an item', [sellers([when('seller.«share|part» > 1')])], /no property 'part'/],
-  ['an item after its loop', [sellers([assess]), when('«payout|seller» = null')], /'seller' is not set here/],
   [
     'collected results',
     [sellers([transfer()], { collect: { receipts: 'receipt' } }), when('receipts[1].«reference|id» = "a"')],
@@ -222,6 +221,15 @@ for (const [title, steps, message, more = {}] of rows) {
     assert.match(found[0].message, message);
   });
 }
+
+test('an item is not set after its loop', () => {
+  const { findings } = compilePackage(typedPackage([sellers([assess]), when('seller = null')]));
+  assert.deepEqual(
+    findings.map(({ severity }) => severity),
+    ['error', 'warning'],
+  );
+  assert.match(findings[1].message, /'seller' is not set here/);
+});
 
 test('a worker without a schema may replace a first value, add a field, and set a similar name', () => {
   const steps = [
