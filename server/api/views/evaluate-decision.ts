@@ -7,6 +7,7 @@ import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import { Failures } from '../../../definitions/feel/failures.ts';
 import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { rulesOfDecision, stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
