@@ -58,7 +58,7 @@ function messages(stage: Stage): void {
       [sent['x-colour'], sent['content-type'], sent['idempotency-key']],
       ['green', 'application/json', id],
     );
-    assert.match(id, /^[0-9a-f-]{36}:\d+$/);
+    assert.match(id, /^[0-9a-f-]{36}:s[0-9a-z]{16}$/);
     assert.match(sent.traceparent, new RegExp(TRACE_ID));
   });
 
@@ -109,8 +109,8 @@ function messages(stage: Stage): void {
   it('answers the calls of a model that was written for a pull channel', async () => {
     const steps = [
       { start: 'in' },
-      { call: 'work', input: { n: '=payload.n' } },
-      { send: 'out', body: '=double' },
+      { call: 'work', input: { n: '=payload.n' }, output: 'answer' },
+      { send: 'out', body: '=answer.double' },
     ];
     const channels = { in: end.channel('call-in', 'inbound'), out: end.channel('call-out', 'outbound') };
     await stage.engine.deploy(filesOf('call', { ...channels, work: { transport: 'pull' } }, steps));

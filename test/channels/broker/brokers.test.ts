@@ -151,7 +151,8 @@ for (const end of rabbitMq)
       await channel.assertExchange('regions', 'topic', { durable: true });
       await channel.assertQueue('computed-eu', { durable: true });
       await channel.bindQueue('computed-eu', 'regions', 'order.eu');
-      const keys = { queue: undefined, exchange: 'regions', 'routing-key': '="order." + region' };
+      const key = '=if region = null then null else "order." + region';
+      const keys = { queue: undefined, exchange: 'regions', 'routing-key': key };
       await computesTarget(stage, keys, 'eu', [null, 'x'.repeat(300)]);
     });
 
@@ -242,7 +243,7 @@ for (const end of rabbitMq)
       const channels = { in: end.channel('five-in', 'inbound'), paid: end.channel('five-paid', 'inbound') };
       const alias = { order: '=payload.id' };
       const branches = [
-        { steps: [{ wait: 'paid', alias }] },
+        { steps: [{ wait: 'paid', variable: 'payment', alias }] },
         { steps: [{ wait: { timer: 'PT0.01S' } }, { send: { destination: '=payload.id' } }] },
       ];
       await stage.engine.deploy(filesOf('five', channels, [{ start: 'in', alias }, { parallel: branches }]));
