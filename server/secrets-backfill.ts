@@ -1,5 +1,5 @@
 /**
- * Hides the short secrets that release 0.7.0 has left in errors, their codes, progress notes and published values. Only a request
+ * Hides the short secrets that an earlier release has left in errors, their codes, progress notes and published values. Only a request
  * tells which secrets those may quote, so this reaches the texts of the tasks and deliveries that still exist.
  * It warns of the others, which only an operator may withhold (`api/tenants/withhold-old-texts.ts`).
  */

@@ -129,6 +129,19 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
   }
 }
 
+/** Whether the node's title or description cuts or changes one of the process's hidden values, so that no search finds it there. */
+export function changesSecretIn(
+  process: ProcessDefinition,
+  node: FlowNode,
+  text: 'title' | 'description',
+): boolean {
+  if (process.sensitiveNames === undefined || node.kind !== 'userTask') return false;
+  const [, source] = node.details?.settings.find(([setting]) => setting === text) ?? [];
+  if (source === undefined || typeof source === 'string') return false;
+  const hidden = declaredSensitiveNames([process]);
+  return namesChangedIn(source).some((name) => hidden.includes(name));
+}
+
 /** A text is masked where it quotes a hidden value whole. This lists the names in its other parts, such as `substring(card, 7)`. */
 export function namesChangedIn(text: CompiledExpression): readonly string[] {
   return changingPartsOf(text).flatMap((part) => [...mentionsOf(part)]);

@@ -97,6 +97,7 @@ import * as format9 from './migrations/0094-format-9.ts';
 import * as runnableFiles from './migrations/0095-runnable-files.ts';
 import * as unhashedKeys from './migrations/0096-unhashed-keys.ts';
 import * as taskLocks from './migrations/0097-task-locks.ts';
+import * as shownSecrets from './migrations/0098-shown-secrets.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -217,4 +218,5 @@ export const migrations: readonly Migration[] = [
   runnableFiles,
   unhashedKeys,
   taskLocks,
+  shownSecrets,
 ];

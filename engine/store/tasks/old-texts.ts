@@ -1,5 +1,5 @@
 /**
- * Finds and replaces what a release before 0.8.0 has stored about tasks and deliveries that have ended. The texts of those that
+ * Finds and replaces what an earlier release has stored about tasks and deliveries that have ended. The texts of those that
  * still exist are left to the backfill (`reported-texts.ts`). Each table is walked by its primary key, a bounded part at a time.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -33,7 +33,7 @@ export const listOldTexts = returningRows<OldTexts>(LIST_OLD_TEXTS);
 /** The warning about the texts that an earlier release has stored, for the log and for `sutra db`. */
 export function oldTextsNotice({ tenant }: OldTexts): string {
   return (
-    `the errors and published values that a release before 0.8.0 has stored for ended tasks and deliveries of the tenant ${tenant} ` +
+    `the errors and published values that an earlier release has stored for ended tasks and deliveries of the tenant ${tenant} ` +
     `may show short secrets. To count them, run: sutra tenant withhold-old-texts ${tenant} --dry-run`
   );
 }

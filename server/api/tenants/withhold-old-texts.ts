@@ -1,5 +1,5 @@
 /**
- * Withholds the errors, codes and published values that a release before 0.8.0 has stored for ended tasks and deliveries of
+ * Withholds the errors, codes and published values that an earlier release has stored for ended tasks and deliveries of
  * packages with secrets. Their requests are gone, so nothing tells which words are secrets, and the whole text goes.
  */
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';

@@ -2,6 +2,7 @@
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
+import { changesSecretIn } from '../../../definitions/package/sensitive-names.ts';
 import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
@@ -80,10 +81,12 @@ export async function readTask(
   }
   const { description, excludedUsers } = wait.task ?? {};
   const values = sensitiveValuesOf(snapshot, processOf);
+  const masked = (text: string): string =>
+    changesSecretIn(process, node, 'description') ? WITHHELD_TEXT : values.redact(text);
   return {
     businessKey: whole.summary.businessKey,
     place: { model, process, node },
-    description: description === undefined ? (node.details?.description ?? null) : values.redact(description),
+    description: description === undefined ? (node.details?.description ?? null) : masked(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
     form:
       inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
@@ -109,17 +112,20 @@ function variablesByScope(view: SnapshotView): ReadonlyMap<number, Context | nul
   return new Map([[0, view.variables], ...view.scopes.map(({ id, variables }) => [id, variables] as const)]);
 }
 
-/** Masks sensitive values in a task's computed title. A fixed title needs no query. */
+/**
+ * Masks sensitive values in a task's computed title. A fixed title needs no query. The core stores no title that cuts a secret, but
+ * the task may be older than that rule, or than the version that has made its variable sensitive.
+ */
 export async function withSafeName(
   services: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
   mayHaveSecrets?: () => Promise<boolean>,
 ): Promise<UserTaskRow> {
   const { name, instanceId, deploymentId, processId, elementId } = task;
-  const node = (await services.deployments.model(deploymentId))?.processes
-    .get(processId)
-    ?.nodes.get(elementId);
+  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
+  const node = process?.nodes.get(elementId);
   if (name === null || name === node?.name) return task;
+  if (process && node && changesSecretIn(process, node, 'title')) return { ...task, name: WITHHELD_TEXT };
   return {
     ...task,
     name: (await readSensitiveData(services, instanceId, deploymentId, task.partId, mayHaveSecrets)).text(

@@ -25,7 +25,7 @@ const [first, last] = [releases[0], releases.find(({ version }) => version === '
 const UNGUARDED = ['database_format', 'replica', 'schema_migration', 'send_queue'];
 /** These tables grow with the packages, people or replicas, and not with the work. */
 const SMALL =
-  'account channel_count database_format deployment forgotten_time old_release old_text removed_tenant replica schema_migration';
+  'account backfill channel_count database_format deployment deployment_file forgotten_time old_release old_text removed_tenant replica schema_migration';
 
 const TRIGGERS_AND_FUNCTIONS = `
 SELECT pg_get_triggerdef(oid) AS text FROM pg_trigger WHERE NOT tgisinternal AND tgname <> 'check_format'
