@@ -6,7 +6,7 @@ import { formatFindings } from '../definitions/package/report/format.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { stringField, type Row } from './client/row.ts';
-import { upload, type UploadOptions } from './client/upload.ts';
+import { acceptOption, upload, type UploadOptions } from './client/upload.ts';
 import { print } from './operate/command.ts';
 
 /** A saved file is deployed at the second poll that sees it. */
@@ -26,6 +26,7 @@ export function deployCommand(): Command {
       ).conflicts('watch'),
     )
     .option('--strict', 'refuse the package if there is such a conflict, or a secret is missing')
+    .addOption(acceptOption())
     .action(async (folder: string, options: DeployOptions) => {
       if (options.watch) return watch(folder, options);
       const answer = await send(folder, options);

@@ -564,12 +564,13 @@ function folderWatch(
   { settings, database, deployments, log }: Services,
   deployer: Deployer,
 ): FolderWatch | null {
-  const { dir, pollIntervalMs } = settings.deployments;
+  const { dir, pollIntervalMs, accepted } = settings.deployments;
   if (dir === null) return null;
   return new FolderWatch({
     dir,
     pollIntervalMs,
     deployer,
+    accepted,
     isKnown: (id) => isDeploymentKnown(database, id),
     afterPoll: inactivePackageCheck(database, () => deployments.live(), log),
     log,

@@ -1,5 +1,5 @@
 /** Tells each transport which of its channels are live. */
-import { statusRuleOf } from '../definitions/model/connector.ts';
+import { EMPTY_SUCCESS, statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
 import { isGated, MAX_HTTP_TIMEOUT_MS, withoutVersion } from '../definitions/model/service-policy.ts';
 import { transportKindOf } from '../definitions/notations/channels/transports.ts';
@@ -86,6 +86,7 @@ function endpointsOf(
             ruleOf: (status: number) => statusRuleOf(connector, status).kind,
             // A model's own connector hands every status to the model.
             namesStatus: (status: number) => connector.isOfModel ?? connector.statuses.has(String(status)),
+            waitsIfEmpty: connector.statuses.has(EMPTY_SUCCESS),
           },
         }),
       };

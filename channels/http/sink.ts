@@ -171,6 +171,8 @@ export class HttpSink implements NetworkSink {
           mayHaveArrived: true,
           ...refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`),
         };
+      if (body.byteLength === 0 && status < 300 && rule === 'accept' && endpoint.connector?.waitsIfEmpty)
+        return { kind: 'delivered', acceptedWith: status };
       return {
         kind: 'answered',
         status,

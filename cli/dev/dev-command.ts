@@ -10,6 +10,7 @@ import { operatorLimitsOf } from '../../server/api/operator-limits.ts';
 import type { EngineOptions } from '../../server/engine.ts';
 import { Lifecycle, shutdownOnSignals } from '../../server/lifecycle.ts';
 import { EngineClient } from '../client/engine-client.ts';
+import { acceptOption } from '../client/upload.ts';
 import type { CliCode } from '../codes.ts';
 import { loadEngine } from '../load-engine.ts';
 import { print } from '../operate/command.ts';
@@ -20,6 +21,7 @@ import { PackageWatch, requirePackages } from './package-watch.ts';
 import { WatchedFolders } from './watched-folders.ts';
 
 interface DevOptions {
+  readonly accept?: readonly string[];
   readonly types?: string;
   readonly exec?: string;
   readonly port?: string;
@@ -48,6 +50,7 @@ export function devCommand(): Command {
       '-c, --config <file>',
       'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
     )
+    .addOption(acceptOption())
     .action(dev);
 }
 
@@ -75,6 +78,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     onHandled: (...handled) => editor.record(...handled),
     lint,
     typesFile: options.types ?? null,
+    upload: { accept: options.accept },
   });
   const incidents = new IncidentWatch(client);
   const polls = [

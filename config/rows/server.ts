@@ -1,5 +1,6 @@
 /** These settings say where the engine listens, and where its database and packages are. */
-import { TIMER_MAX_MS, type SettingRows } from './row.ts';
+import { ACCEPTABLE_CODES, isAcceptable } from '../../base/operate/acceptable.ts';
+import { parsedEntries, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const serverRows = {
   'sutra.http.port': {
@@ -90,6 +91,16 @@ export const serverRows = {
     kind: 'path',
     default: null,
     meaning: 'A folder that the engine watches. It deploys each package that appears there.',
+  },
+  'sutra.deployments.accept': {
+    field: 'deployments.accepted',
+    convert: parsedEntries(String),
+    kind: 'list',
+    entry: `one of the codes ${ACCEPTABLE_CODES.join(', ')}`,
+    isEntry: isAcceptable,
+    default: null,
+    meaning:
+      'The codes of the findings that do not refuse a package of the watched folder, as with `sutra deploy --accept`.',
   },
   'sutra.deployments.poll-interval': {
     field: 'deployments.pollIntervalMs',

@@ -26,6 +26,9 @@ export type StatusRule =
   | { readonly kind: 'accept' | 'wait' | 'retry' | 'fail' }
   | { readonly kind: 'error'; readonly code: string; readonly variables: CompiledExpression | null };
 
+/** Among the statuses, this key stands for an accepted 2xx without a body. */
+export const EMPTY_SUCCESS = 'empty';
+
 export interface Connector {
   /** The base URL is the channel's `bind`. */
   readonly base: string;

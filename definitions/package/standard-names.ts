@@ -11,7 +11,7 @@ import type { PackageFile } from '../model/package-model.ts';
 import { withinHeap } from './compile-size.ts';
 import { PACKAGE_FILE, SCENARIOS_FOLDER } from './identity.ts';
 import { CHANNELS_FILE } from './layout.ts';
-import { packageSteps, type CompiledPackage, type CompileOptions } from './package.ts';
+import { packageIdOf, packageSteps, type CompiledPackage, type CompileOptions } from './package.ts';
 
 const ENDINGS: readonly (readonly [saved: RegExp, standard: string])[] = [
   [/\.bpmn(?:(?:20)?\.xml)?$/i, '.bpmn'],
@@ -59,6 +59,12 @@ export function withStandardPaths(files: readonly PackageFile[]): readonly Packa
     return { path, content: file.content };
   });
   return renamed.every((file, index) => file === files[index]) ? files : renamed;
+}
+
+/** Lists the ids that a deployment of the files may have, because it may be stored under their names as saved or the standard ones. */
+export function possibleIdsOf(files: readonly PackageFile[], folderName: string | null): readonly string[] {
+  const namings = new Set([files, withStandardPaths(files)]);
+  return [...namings].flatMap((named) => packageIdOf(named, folderName ?? undefined) ?? []);
 }
 
 /** Compiles files as an author saved them. Findings name the files as they were given. */

@@ -49,6 +49,20 @@ export const deploymentCodes = {
       'A strict deployment conflicts with a running version, or the replica lacks one of its secrets or variables.',
     remedy: 'Nothing was deployed. Follow the remedy of each finding, or deploy without --strict.',
   },
+  'SUTRA.DEPLOYMENT.NOT_ACCEPTED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The package makes a change that may be meant, and the deployment does not accept its code.',
+    remedy:
+      'Nothing was deployed. Check each finding, then deploy with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
+  },
+  'SUTRA.DEPLOYMENT.MEANING_CHANGED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A finding: the upgrade rewrote the running version to keep its meaning at this place, and the new package gets today’s.',
+    remedy: 'Make the edit that the finding names if you need the earlier meaning. Then accept this code.',
+  },
   'SUTRA.DEPLOYMENT.SECRET_MISSING': {
     httpStatus: 422,
     retry: 'after-change',

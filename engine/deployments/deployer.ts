@@ -2,8 +2,8 @@
  * Checks a whole package, stores it, and makes it the deployment that starts instances.
  *
  * Y1 A package with any error deploys nothing.
- * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They keep the edition
- * under which they were first stored. The edition of new bytes depends on nothing but them.
+ * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They find the files that
+ * their deployment runs, and no check that is newer than they are refuses them.
  * Y3 At most one deployment of a module is active, and the others drain.
  */
 import { asError } from '../../base/as-error.ts';
@@ -21,14 +21,14 @@ import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.t
 import { ceilingFindings } from '../../definitions/package/over-ceilings.ts';
 import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {
-  packageIdOf,
   packageSteps,
   type CompiledPackage,
+  type CompileOptions,
   type TaskCeilings,
 } from '../../definitions/package/package.ts';
 import { markAdvice } from '../../definitions/package/report/mark-advice.ts';
 import { withElementNames } from '../../definitions/package/report/name-elements.ts';
-import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import { possibleIdsOf, savedPackageSteps } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
 import {
@@ -36,6 +36,7 @@ import {
   drainDeployment,
   insertDeployment,
   isDeploymentKnown,
+  readDeploymentFiles,
   reviveDeployments,
   type Alongside,
   type Succession,
@@ -43,6 +44,7 @@ import {
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import { requireCurrent } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { changedMeanings, requireAccepted } from './acceptance.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
 import { checkContracts, recordContracts } from './contract-versions.ts';
 import { prepareStores, storeSetups } from './declared-stores.ts';
@@ -83,6 +85,8 @@ export interface DeployOptions {
   readonly isDryRun?: boolean;
   /** A warning about the running system refuses the package. */
   readonly isStrict?: boolean;
+  /** Findings with these codes do not refuse the package. */
+  readonly accepted?: readonly string[];
 }
 
 export class Deployer {
@@ -101,13 +105,15 @@ export class Deployer {
     folderName: string | null,
     succession: Succession | null = null,
     scope: Scope = null,
-    { isDryRun = false, isStrict = false }: DeployOptions = {},
+    { isDryRun = false, isStrict = false, accepted = [] }: DeployOptions = {},
   ): Promise<Deployed> {
     const { database, registry } = this.#options;
     const parts = registry.heap.newParts(false);
     const { model, warnings } = await this.#check(files, folderName, parts, scope);
     if (isStrict) refuseRisks(warnings);
-    if (isDryRun) return this.#dryRun(model, warnings);
+    const isKnown = await isDeploymentKnown(database, model.deploymentId);
+    if (!isKnown) warnings.push(...requireAccepted(await changedMeanings(database, model), accepted));
+    if (isDryRun) return this.#dryRun(model, warnings, !isKnown);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const stored = {
@@ -181,12 +187,11 @@ export class Deployer {
   }
 
   /** Refuses what storing the package would refuse, as far as that can be known without a write. */
-  async #dryRun(model: PackageModel, warnings: Finding[]): Promise<Deployed> {
+  async #dryRun(model: PackageModel, warnings: Finding[], isNew: boolean): Promise<Deployed> {
     const { database, access } = this.#options;
     storeSetups(access, model);
     if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
     await checkContracts(database, model);
-    const isNew = !(await isDeploymentKnown(database, model.deploymentId));
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
 
@@ -222,24 +227,31 @@ export class Deployer {
     await (revived.length > 0 ? this.published() : registry.catchUp([deploymentId]));
   }
 
-  /** Compiles the package under the edition that it has already, or else under the one that its files choose. */
   async #compile(
     files: readonly PackageFile[],
     folderName: string | null,
     parts: PackageParts,
   ): Promise<CompiledPackage> {
-    const { ceilings } = this.#options;
-    const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
-    const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
+    const { database, ceilings } = this.#options;
+    const options = { ceilings, parts, ...(folderName !== null && { folderName }) };
+    for (const storedId of possibleIdsOf(files, folderName))
+      if (await isDeploymentKnown(database, storedId)) return this.#compileStored({ storedId, ...options });
     // The stored files have this order, and the registry can reuse only what was compiled in it.
     const sorted = files.toSorted((one, other) => (one.path < other.path ? -1 : 1));
-    return runInSlices(steps(sorted, { ceilings, parts, ...(folderName !== null && { folderName }) }));
+    return runInSlices(savedPackageSteps(sorted, options));
   }
 
-  /** Tells whether these files were once stored under their own file names. They then keep that deployment id (Y2). */
-  async #isStoredAsSaved(files: readonly PackageFile[], folderName: string | null): Promise<boolean> {
-    const id = withStandardPaths(files) === files ? null : packageIdOf(files, folderName ?? '');
-    return id !== null && (await isDeploymentKnown(this.#options.database, id));
+  /** If the files fail a check, its errors become warnings (Y2). */
+  async #compileStored(options: CompileOptions & { readonly storedId: string }): Promise<CompiledPackage> {
+    const { database, registry } = this.#options;
+    const files = await readDeploymentFiles(database, options.storedId);
+    const checked = await runInSlices(packageSteps(files, options));
+    if (checked.model !== null) return checked;
+    const { model } = await runInSlices(
+      packageSteps(files, { ...options, parts: registry.heap.newParts(true) }),
+    );
+    if (model === null) return checked;
+    return { model, findings: checked.findings.map((finding) => ({ ...finding, severity: 'warning' })) };
   }
 
   /** Loads the new deployment on this replica, and notifies the other replicas. */

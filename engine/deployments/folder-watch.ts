@@ -19,8 +19,7 @@ import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
 import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
-import { packageIdOf } from '../../definitions/package/package.ts';
-import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import { possibleIdsOf, standardFileName } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import { isTenantRemoved } from '../store/driver/connection-errors.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -31,6 +30,8 @@ export interface FolderWatchOptions {
   readonly dir: string;
   readonly pollIntervalMs: number;
   readonly deployer: Deployer;
+  /** The codes of `sutra.deployments.accept`. */
+  readonly accepted: readonly string[];
   /** Was a deployment of this id ever stored, in whatever state? */
   readonly isKnown: (deploymentId: string) => Promise<boolean>;
   /** Gets the name of each deployment's folder, by its id, after each poll that has left no package waiting. */
@@ -151,18 +152,16 @@ export class FolderWatch implements Service {
   }
 
   async #deploy(name: string, seen: SeenPackage): Promise<void> {
-    const { dir, isKnown, deployer, log } = this.#options;
+    const { dir, isKnown, deployer, accepted, log } = this.#options;
     const files = await readPackageFolder(join(dir, name));
     const folderName = folderNameOf(join(dir, name));
-    // The package may be stored under its file names as saved, or under the standard ones.
-    for (const named of new Set([withStandardPaths(files), files])) {
-      const id = packageIdOf(named, folderName);
+    for (const id of possibleIdsOf(files, folderName)) {
       // The removal of its tenant may have deleted a package that this replica has deployed.
-      if (id === null || !(id === seen.deploymentId || seen.isFirstSight) || !(await isKnown(id))) continue;
+      if (!(id === seen.deploymentId || seen.isFirstSight) || !(await isKnown(id))) continue;
       seen.deploymentId = id;
       return;
     }
-    const { deploymentId, warnings } = await deployer.deploy(files, folderName);
+    const { deploymentId, warnings } = await deployer.deploy(files, folderName, null, null, { accepted });
     seen.deploymentId = deploymentId;
     if (warnings.length > 0)
       log.warn('deployment-warnings', { package: name, deploymentId, findings: warnings });

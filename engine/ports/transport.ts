@@ -326,6 +326,8 @@ export interface ChannelEndpoint {
     ruleOf(status: number): 'accept' | 'error' | 'wait' | 'retry' | 'fail';
     /** The rule is for this very status, and not for its class. */
     namesStatus(status: number): boolean;
+    /** An accepted 2xx without a body only acknowledges a call. */
+    readonly waitsIfEmpty: boolean;
   };
 }
 

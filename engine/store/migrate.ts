@@ -24,7 +24,7 @@ import { tableNamesWith } from './catalogue/selections.ts';
 import type { StoreCode } from './driver/codes.ts';
 import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
-import { KEYS_SETTING, SPLITTING_SETTING } from './driver/session-settings.ts';
+import { IDLE_SETTING, KEYS_SETTING, SPLITTING_SETTING } from './driver/session-settings.ts';
 import { listBackfills } from './format/backfills.ts';
 import { finishFollowUp, followUpAtOnce, followUpLater } from './format/follow-ups.ts';
 import { GUARD_WRITES } from './format/format.ts';
@@ -246,6 +246,11 @@ class MigrationRun {
       // The migrations of a new database are not logged one by one, because they take only a moment.
       if (hasLedger) this.#log.info('migration.started', { name: migration.name });
       await transaction.run(scriptOf(migration), []);
+      if (hasLedger && migration.rewritesPackages) {
+        // The transaction is idle while a package is compiled.
+        await run(`SET LOCAL ${IDLE_SETTING} = 0`);
+        await (await import('./upgrades/rewrite-packages.ts')).rewritePackages(transaction, this.#log);
+      }
       if (hasLedger && this.#database.kind === 'postgresql') await followUpLater(transaction, migration);
       else await followUpAtOnce(transaction, migration);
       await run(RECORD_MIGRATION, [migration.version, migration.name, checksumOf(migration)]);

@@ -111,6 +111,8 @@ export interface Migration extends FollowUp {
   readonly oldestFormat?: number;
   /** The text reads these tables whole, although they grow with the work. A new migration leaves that to a backfill. */
   readonly scans?: readonly string[];
+  /** After the text, the migrator rewrites the stored packages (`upgrades/rewrite-packages.ts`). */
+  readonly rewritesPackages?: true;
   /** A dry run shows this sentence about what will change. */
   readonly change?: string;
   /** A dry run shows this sentence about what a person must do. */

@@ -196,6 +196,12 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },
+  // This code knows the rules of earlier releases, and nothing that runs a package may depend on it.
+  'engine/store/upgrades': {
+    ours: ['base', 'definitions', 'engine/telemetry/observe.ts', 'engine/store'],
+    packages: ['yaml'],
+    importedBy: ['engine/store', 'test'],
+  },
   'engine/codec': {
     ours: ['base', ...definitionsForEngine, 'engine/ports', 'engine/core'],
     packages: ['ajv', 'yaml', 'node:buffer', 'node:timers', 'node:v8', 'node:vm', 'node:worker_threads'],

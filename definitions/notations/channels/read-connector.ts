@@ -4,7 +4,13 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { compileExpression, FeelSyntaxError } from '../../feel.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType } from '../../feel/check/static-type.ts';
-import { HTTP_METHODS, type Computed, type Connector, type StatusRule } from '../../model/connector.ts';
+import {
+  EMPTY_SUCCESS,
+  HTTP_METHODS,
+  type Computed,
+  type Connector,
+  type StatusRule,
+} from '../../model/connector.ts';
 import { filledForm, form, optional, required } from '../yaml/forms.ts';
 import { checked, either, mapOf, mapped, shortOrLong, type Kind, type KindValue } from '../yaml/kinds.ts';
 import { choice, expression, flag, matching, placeInExpression, text } from '../yaml/scalars.ts';
@@ -93,6 +99,8 @@ const anyRule = shortOrLong(
 );
 
 const statusRule = mapped(anyRule, (rule, value) => {
+  if (value.key === EMPTY_SUCCESS)
+    return rule.kind === 'wait' ? rule : value.invalid(`${EMPTY_SUCCESS} takes only the rule wait`);
   if (/^[2-5](?:\d\d|xx)$/.test(value.key)) return rule;
   const message = `${quoteText(value.key)} is no status from 200 to 599, and no class such as 4xx`;
   return value.invalid(message, value.file.place(value.keyOffset));
@@ -115,7 +123,10 @@ export const response = form({
     overResponse,
     'The result, computed from `status`, `header` and `body`. Default: the body.',
   ),
-  statuses: optional(statuses, 'What a status, such as `404`, or a class, such as `4xx`, leads to.'),
+  statuses: optional(
+    statuses,
+    'What a status, such as `404`, or a class, such as `4xx`, leads to. With `empty: wait`, a 2xx without a body completes no call.',
+  ),
 });
 
 export function connectorOf(

@@ -11,17 +11,23 @@ import { encodeLike } from './encode-like.ts';
 import { readWritten } from './written-xml.ts';
 
 export function keepDialect(original: Buffer, edited: Buffer): Buffer {
-  const { text, root } = readWritten(edited);
-  const { attributes, prefixes } = root.element;
-  const isStated = attributes.some(
+  const { element } = readWritten(edited).root;
+  const isStated = element.attributes.some(
     ({ namespace, localName }) => namespace === Q_NAMESPACE && localName === 'dialect',
   );
-  if (isStated || !isMarked(root.element) || isMarked(readWritten(original).root.element)) return edited;
+  const isNewlyMarked = isMarked(element) && !isMarked(readWritten(original).root.element);
+  return isNewlyMarked && !isStated ? withOwnDialect(edited) : edited;
+}
+
+/** Adds `q:dialect="sutra"` to a file that states no dialect. */
+export function withOwnDialect(content: Uint8Array): Buffer {
+  const { text, root } = readWritten(content);
+  const { prefixes } = root.element;
   let prefix = 'q';
   while ((prefixes.get(prefix) ?? Q_NAMESPACE) !== Q_NAMESPACE) prefix += 'q';
   const declaration = prefixes.get(prefix) === Q_NAMESPACE ? '' : ` xmlns:${prefix}="${Q_NAMESPACE}"`;
   const at = root.lead.length + root.startTag.search(/\s*\/?>$/);
-  return encodeLike(edited, `${text.slice(0, at)}${declaration} ${prefix}:dialect="sutra"${text.slice(at)}`);
+  return encodeLike(content, `${text.slice(0, at)}${declaration} ${prefix}:dialect="sutra"${text.slice(at)}`);
 }
 
 function isMarked(root: XmlElement): boolean {

@@ -11,10 +11,9 @@
  */
 export const version = 95;
 export const name = '0095-runnable-files';
+export const rewritesPackages = true;
 export const change =
   'A stored package that today’s rules would read differently gets a rewritten copy, on which its instances go on. Its own files and its id stay.';
-export const step =
-  'Before you next deploy such a package with changes, check the places that the refusal names, and deploy with --accept.';
 
 export const sql = `
 ALTER TABLE deployment RENAME COLUMN edition TO format;

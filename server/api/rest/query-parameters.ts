@@ -91,6 +91,16 @@ export function choice<Value extends string>(
   });
 }
 
+/** Reads a list that is separated by commas. */
+export function choices(values: readonly string[], description: string): z.ZodType<readonly string[] | null> {
+  const read = (given: string): readonly string[] | undefined =>
+    given.split(',').every((each) => values.includes(each)) ? given.split(',') : undefined;
+  return orNull(parameter({ read, wanted: `some of ${values.join(', ')}` })).meta({
+    description,
+    type: 'string',
+  });
+}
+
 export function flag(description: string): z.ZodType<boolean | null> {
   const read = (given: string): boolean | undefined =>
     given === 'true' || given === 'false' ? given === 'true' : undefined;

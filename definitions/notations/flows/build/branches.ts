@@ -6,7 +6,7 @@
  *    because a parallel gateway would wait for ever.
  * B3 A branch that always ends the flow or the run must hold up the join until it does. So it gets a path there that is never taken.
  */
-import { EMPTY_ELSE, type Steps } from '../flow.ts';
+import { EMPTY_ELSE, type ParallelStep, type Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
 import { generated } from './context.ts';
 import { catching } from './events.ts';
@@ -36,13 +36,21 @@ export const buildWaitFirst: StepBuilder<'wait-first'> = (site, step, from) => {
   return { open: joined(site, step, 'exclusiveGateway', outcomes), mayEnd: mayEnd(outcomes) };
 };
 
-export const buildParallel: StepBuilder<'parallel'> = (site, step, from) => {
-  if (step.until === 'any') return buildAny(site, step, from);
+export const buildParallel: StepBuilder<'parallel'> = (site, step, from) =>
+  step.until === 'any' ? buildAny(site, step, from) : buildAll(site, step, from, () => true);
+
+/** @param isAwaited tells whether the join waits for a branch that never reaches it (B3) */
+export function buildAll(
+  site: Site,
+  step: ParallelStep,
+  from: Path,
+  isAwaited: (steps: Steps) => boolean,
+): Outcome {
   const way = site.scope.add(nodeOf(step, 'parallelGateway'), [from]);
   const isJoined = step.branches.some(({ steps }) => isOpen(steps));
   const outcomes = step.branches.map(({ name, place, steps }, index) => {
     const path = site.scope.branch(way, { name, place });
-    if (!isJoined || isOpen(steps)) return site.steps(steps, path);
+    if (!isJoined || isOpen(steps) || !isAwaited(steps)) return site.steps(steps, path);
     return buildAwaited(site, { ...step, place }, index + 1, steps, path);
   });
   const open = outcomes.filter((outcome) => outcome.open !== null);
@@ -51,7 +59,7 @@ export const buildParallel: StepBuilder<'parallel'> = (site, step, from) => {
     open: joined(site, step, kind, open),
     mayEnd: mayEnd(open.length === 0 ? outcomes : open),
   };
-};
+}
 
 /** Builds a branch that never reaches the join (B3). */
 function buildAwaited(site: Site, owner: Owner, number: number, steps: Steps, from: Path): Outcome {

@@ -20,11 +20,11 @@ import { BuiltIds } from './ids.ts';
 import { BuiltRoots } from './roots.ts';
 import type { Path } from './scope.ts';
 import { joined, nodeOf, type Outcome, type Site } from './site.ts';
-import { openSite } from './steps.ts';
+import { builders, openSite, type Builders } from './steps.ts';
 import { aliasesOf, auditOf, signatureOf, variablesOf } from './vocabulary.ts';
 
 /** Builds the BPMN document. Errors in the sequence of steps are added to `findings`, and a document is still returned. */
-export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
+export function buildDocument(flow: Flow, findings: Finding[], byVerb: Builders = builders): XmlDocument {
   const origins = new Origins();
   const make = new ElementMaker(origins);
   const ids = new BuiltIds(flow, findings);
@@ -37,16 +37,15 @@ export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
     rethrows: new Map(rethrowsIn(flow.steps)),
     findings,
   };
-  const process = buildProcess(context, flow);
+  const process = buildProcess(openSite(context, byVerb), flow);
   const at = generated(flow.place);
   const attributes = { targetNamespace: generated(flow.place, FLOW_NAMESPACE_PREFIX + flow.id.text) };
   const root = make.bpmn('definitions', at, attributes, [...context.roots.elements, process]);
   return new MadeDocument(flow.place().file ?? '', root, origins);
 }
 
-function buildProcess(context: BuildContext, flow: Flow): XmlElement {
-  const { make } = context;
-  const site = openSite(context);
+function buildProcess(site: Site, flow: Flow): XmlElement {
+  const { make } = site.context;
   const [first] = flow.starts;
   const starts = flow.starts.map((start) => buildStart(site, start));
   const begin = first === undefined ? null : joined(site, first, 'exclusiveGateway', starts);

@@ -18,10 +18,12 @@ import {
 } from './events.ts';
 import { buildForEach, buildRepeat } from './parts.ts';
 import { ScopeDraft, type Path } from './scope.ts';
-import type { Outcome, Site, StepBuilder, StepOf } from './site.ts';
+import type { Outcome, Site, StepBuilder } from './site.ts';
 import { buildTry } from './try.ts';
 
-const builders: { readonly [V in Verb]: StepBuilder<V> } = {
+export type Builders = { readonly [V in Verb]: StepBuilder<V> };
+
+export const builders: Builders = {
   call: buildCall,
   send: buildSend,
   reply: buildReply,
@@ -48,17 +50,17 @@ const builders: { readonly [V in Verb]: StepBuilder<V> } = {
 };
 
 /** Creates an empty scope into which steps can be built. */
-export function openSite(context: BuildContext): Site {
+export function openSite(context: BuildContext, byVerb: Builders): Site {
   const site: Site = {
     context,
     scope: new ScopeDraft(context),
-    steps: (steps, from) => buildSteps(site, steps, from),
-    inner: () => openSite(context),
+    steps: (steps, from) => buildSteps(site, byVerb, steps, from),
+    inner: () => openSite(context, byVerb),
   };
   return site;
 }
 
-function buildSteps(site: Site, steps: Steps, from: Path): Outcome {
+function buildSteps(site: Site, byVerb: Builders, steps: Steps, from: Path): Outcome {
   let open: Path | null = from;
   let mayEnd = false;
   let last: Step | null = null;
@@ -67,7 +69,7 @@ function buildSteps(site: Site, steps: Steps, from: Path): Outcome {
       reportUnreachable(site, step, last);
       break;
     }
-    const outcome: Outcome = buildStep(site, step.verb, step, open);
+    const outcome: Outcome = builderOf(byVerb, step.verb)(site, step, open);
     open = outcome.open;
     mayEnd ||= outcome.mayEnd;
     last = step;
@@ -75,8 +77,8 @@ function buildSteps(site: Site, steps: Steps, from: Path): Outcome {
   return { open, mayEnd };
 }
 
-function buildStep<V extends Verb>(site: Site, verb: V, step: StepOf<V>, from: Path): Outcome {
-  return builders[verb](site, step, from);
+function builderOf<V extends Verb>(byVerb: Builders, verb: V): StepBuilder<V> {
+  return byVerb[verb];
 }
 
 /** Only the first unreachable step is reported, because the later ones have the same cause. */

@@ -1,4 +1,5 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
+import { ACCEPTABLE_CODES } from '../../../../base/operate/acceptable.ts';
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -41,6 +42,10 @@ const deployRoute = defineRoute({
     strict: q.flag(
       'Refuses a package that conflicts with a running version, or whose secrets this replica lacks.',
     ),
+    accept: q.choices(
+      ACCEPTABLE_CODES,
+      'Findings with these codes, separated by commas, do not refuse the package.',
+    ),
   },
   body: packageBody,
   answers: {
@@ -60,6 +65,7 @@ const deployRoute = defineRoute({
     'SUTRA.DEPLOYMENT.HEAP_FULL',
     'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
     'SUTRA.DEPLOYMENT.UNSAFE',
+    'SUTRA.DEPLOYMENT.NOT_ACCEPTED',
     'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
     'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
     'SUTRA.STORE.OLD_REPLICA_RUNNING',
@@ -74,7 +80,7 @@ const deployRoute = defineRoute({
       uploaded.folderName,
       null,
       call.scope,
-      { isDryRun, isStrict: call.query.strict === true },
+      { isDryRun, isStrict: call.query.strict === true, accepted: call.query.accept ?? [] },
     );
     if (isDryRun) return jsonAnswer(200, { ...outcome, isNew, isDryRun });
     return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
