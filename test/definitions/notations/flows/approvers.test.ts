@@ -8,10 +8,9 @@ import { compilePackage } from '../../../../definitions/package/package.ts';
 import { DEPLOYMENT_ID, directory, Instance } from '../../../engine/core/instance.ts';
 import { file, flowFile, set } from './program-steps.ts';
 
-const edition = 5;
 const task = (more) => ({ 'user-task': 'Confirm', id: 'confirm', ...more });
 const GUARDED = flowFile([task({ assignee: '=assignee', 'excluded-users': '=barred', output: 'vote' })]);
-const processOf = (source, options = { edition }) => compileFlow(source, options).processes[0];
+const processOf = (source) => compileFlow(source).processes[0];
 
 function completion(instance, user) {
   const { tokenId } = instance.wait('user-task', 'confirm');
@@ -20,7 +19,7 @@ function completion(instance, user) {
 
 function messagesOf(steps) {
   const { findings } = compilePackage([
-    file(`edition: 5\nlabels: { tenant: t, module: m, version: '1' }`, 'package.yaml'),
+    file("labels: { tenant: t, module: m, version: '1' }", 'package.yaml'),
     file('{"properties": {"approved": {"type": "boolean"}}, "required": ["approved"]}', 'forms/vote.json'),
     flowFile(steps),
   ]);
@@ -28,8 +27,8 @@ function messagesOf(steps) {
 }
 
 test('both keys work as a flow, as BPMN, and after the way back', () => {
-  const bpmn = file(flowToBpmn(GUARDED, edition).text, 'bpmn/p.bpmn');
-  const back = file(bpmnToFlows(bpmn, { edition }).flows[0].text);
+  const bpmn = file(flowToBpmn(GUARDED).text, 'bpmn/p.bpmn');
+  const back = file(bpmnToFlows(bpmn).flows[0].text);
   for (const process of [processOf(GUARDED), compileBpmn(bpmn).processes[0], processOf(back)]) {
     const barred = ['ann', 'Doe, Jane'];
     const instance = new Instance(process).start({ variables: { barred } });
@@ -42,14 +41,13 @@ test('both keys work as a flow, as BPMN, and after the way back', () => {
   }
 });
 
-test('a missing name or an excluded assignee fails the instance under any edition, until it is corrected', () => {
+test('a missing name or an excluded assignee fails the instance, until it is corrected', () => {
   const unusable = [null, '', ['ann', null], [[null]], 'ann,', { name: 'ann' }].map((barred) => ({ barred }));
-  for (const process of [processOf(GUARDED), processOf(GUARDED, { edition: 1 })]) {
-    for (const variables of [...unusable, { barred: 'ann', assignee: 'ann' }]) {
-      const instance = new Instance(process).start({ variables });
-      assert.equal(instance.failureCode, 'SUTRA.USER_TASK.SETTING_INVALID', JSON.stringify(variables));
-      assert.deepEqual(instance.set({ barred: [] }).retry().waits, ['user-task:confirm']);
-    }
+  const process = processOf(GUARDED);
+  for (const variables of [...unusable, { barred: 'ann', assignee: 'ann' }]) {
+    const instance = new Instance(process).start({ variables });
+    assert.equal(instance.failureCode, 'SUTRA.USER_TASK.SETTING_INVALID', JSON.stringify(variables));
+    assert.deepEqual(instance.set({ barred: [] }).retry().waits, ['user-task:confirm']);
   }
 });
 
@@ -78,9 +76,6 @@ test('settings that would lose the output or the exclusion are refused', () => {
   assert.match(messagesOf([task({ output: 'vote', 'completed-by': 'vote' })]), /cannot take both/);
   for (const names of [null, [], ['ann', null]])
     assert.match(messagesOf([task({ 'excluded-users': names })]), /excluded-users/, JSON.stringify(names));
-  const text = flowToBpmn(GUARDED, edition).text.replace(
-    '<q:userTask',
-    '<q:source channel="in"/><q:userTask',
-  );
+  const text = flowToBpmn(GUARDED).text.replace('<q:userTask', '<q:source channel="in"/><q:userTask');
   assert.match(JSON.stringify(compileBpmn(file(text, 'bpmn/p.bpmn')).findings), /a message names no user/);
 });

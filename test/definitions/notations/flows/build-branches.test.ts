@@ -20,7 +20,7 @@ import {
   set,
   waitFirst,
 } from '../../../support/flow-builder.ts';
-import { compiled, flowsOf, nodesOf, stepsRun, withoutAdvice } from './flow-scenario.ts';
+import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 
 const job = (id: string) => call(id, 'jobs');
 const next = job('next');
@@ -302,7 +302,7 @@ for (const [name, steps] of Object.entries(dead)) {
   test(`a step behind ${name} is refused, once`, () => {
     const { processes, findings } = compileFlowTree(flow('p', steps));
     assert.deepEqual(
-      withoutAdvice(findings).map(({ code, severity, place }) => [code, severity, place]),
+      findings.map(({ code, severity, place }) => [code, severity, place]),
       [['SUTRA.FLOWS.UNREACHABLE', 'error', { ...late.place(), elementId: 'late' }]],
     );
     assert.deepEqual(processes, []);

@@ -17,7 +17,7 @@ test('a change without a finding harms no old instance, and a safe change has no
 });
 
 test('the oracle notices an engine that reports nothing', () => {
-  const silent = { judge: (flow, own, edition) => judgeDeployment(flow, own, edition, () => []) };
+  const silent = { judge: (flow, own) => judgeDeployment(flow, own, () => []) };
   const { counts } = campaign(silent, { seed: 1, count: 5, maxShrunk: 0 });
   assert.ok(counts['harm without a finding'] > 0, JSON.stringify(counts));
 });

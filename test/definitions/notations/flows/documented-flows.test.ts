@@ -41,7 +41,7 @@ describe('the flows in docs/reference/flows.md', () => {
     test(`compile: ${heading}, number ${index + 1}`, () => {
       const { processes, findings } = compileFlow(
         { path: 'flows/test.yaml', content: encode(text) },
-        { decisions: testDecisions, edition: 5 },
+        { decisions: testDecisions },
       );
       assert.deepEqual(findings, []);
       assert.equal(processes.length, 1);

@@ -1,8 +1,8 @@
-/** Under edition 6, a value that cannot be computed stops its step, and a plain null goes on. */
+/** A value that cannot be computed stops its step, and a plain null goes on. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decisionModel, inputData, literal, table } from '../../../support/decisions.ts';
-import { callsOf, instanceOf, PACKAGE } from './flow-package.ts';
+import { callsOf, instanceOf, LENIENT } from './flow-package.ts';
 
 const CODE = 'SUTRA.CORE.EXPRESSION_FAILED';
 const VARIABLES = {
@@ -10,12 +10,10 @@ const VARIABLES = {
   nothing: null,
   local: '2030-01-31T17:00:00',
 };
-const manifest = (edition, more = '') => ({ 'package.yaml': PACKAGE.replace('5', edition) + more });
 const start = (steps, more = {}, variables = VARIABLES) =>
-  instanceOf({ 'flows/p.yaml': `steps: [${steps}]`, ...manifest(6), ...more }).start({ variables });
-const setting = (text, more) => start(`{ set: { x: '=${text}' } }, { call: pay }`, more);
+  instanceOf({ 'flows/p.yaml': `steps: [${steps}]`, ...more }).start({ variables });
+const setting = (text) => start(`{ set: { x: '=${text}' } }, { call: pay }`);
 const messageOf = (instance) => instance.snapshot.failure?.message;
-const loggedBy = (instance) => instance.ofKind('warning').map(({ detail }) => detail.cause);
 
 for (const [text, cause] of [
   ['gone.x = false', "gone is null: there is no variable 'gone'; if it may be missing, test gone != null"],
@@ -94,14 +92,12 @@ for (const [text, cause] of [
   ['gone != 1 or false', "there is no variable 'gone'"],
   ['[gone, gone = null, false and gone]', "there is no variable 'gone'"],
 ] as const) {
-  test(`${text} stops its step without showing data, and edition 5 logs the same cause`, () => {
+  test(`${text} stops its step without showing data`, () => {
     const instance = setting(text);
     const message = messageOf(instance);
     assert.deepEqual([instance.failureCode, callsOf(instance)], [CODE, []]);
     assert.ok(message.includes(cause) && message.endsWith(`(expression: ${text})`), message);
     assert.doesNotMatch(message, /90000|hush/);
-    const older = setting(text, manifest(5));
-    assert.deepEqual([loggedBy(older), callsOf(older)], [[message], ['pay']]);
   });
 }
 
@@ -164,39 +160,30 @@ for (const [text, value] of [
   ['max(order.lines[price > 5].price)', null],
 ] as const) {
   test(`${text} goes on, and is not logged`, () => {
-    const [instance, older] = [setting(text), setting(text, manifest(5))];
-    assert.deepEqual([messageOf(instance), instance.variables.x, loggedBy(older)], [undefined, value, []]);
+    const instance = setting(text);
+    assert.deepEqual(
+      [messageOf(instance), instance.variables.x, instance.ofKind('warning')],
+      [undefined, value, []],
+    );
   });
 }
 
-for (const [condition, earlier, added] of [
-  [
-    'gone.n > 1',
-    'gone is null',
-    ": there is no variable 'gone'; if it may be missing, test gone != null first",
-  ],
+for (const [condition, cause] of [
+  ['gone.n > 1', "gone is null: there is no variable 'gone'; if it may be missing, test gone != null first"],
   [
     'order.limit > 1',
-    'order.limit is null',
-    ': null and a number have no order; if it may be missing, test order.limit != null first',
+    'order.limit is null: null and a number have no order; if it may be missing, test order.limit != null first',
   ],
   [
     'order.lines[0].price > 1',
-    'order.lines[0] is null',
-    ': an index must be a whole number; the first item is [1], and the last is [-1]',
+    'order.lines[0] is null: an index must be a whole number; the first item is [1], and the last is [-1]',
   ],
-  ['order.note in [1..5]', 'order.note in [1..5] is null', ': a string and a number have no order'],
-  ['order.express', 'order.express is null', ''],
+  ['order.note in [1..5]', 'order.note in [1..5] is null: a string and a number have no order'],
+  ['order.express', 'order.express is null'],
 ]) {
-  test(`the condition ${condition} names its reason, and keeps its words in edition 5`, () => {
-    const causeIn = (more) => {
-      const message = messageOf(start(`{ choose: [{ when: '=${condition}', steps: [end] }] }`, more));
-      return /neither true nor false, because (.*) \(expression/.exec(message)[1];
-    };
-    assert.deepEqual(
-      [causeIn(), causeIn(manifest(5, '\nstrict-conditions: true'))],
-      [earlier + added, earlier],
-    );
+  test(`the condition ${condition} names its reason`, () => {
+    const message = messageOf(start(`{ choose: [{ when: '=${condition}', steps: [end] }] }`));
+    assert.equal(/neither true nor false, because (.*) \(expression/.exec(message)[1], cause);
   });
 }
 
@@ -263,7 +250,6 @@ test('an event that replies and sends does neither until it can do both', () => 
   const instance = instanceOf({
     'bpmn/p.bpmn': bpmn,
     channels: ['{ name: pay, transport: pull }'],
-    ...manifest(6),
   }).start();
   assert.deepEqual([instance.failureCode, instance.ofKind('reply')], [CODE, []]);
   instance.set({ late: 1 }).retry();
@@ -280,7 +266,7 @@ test('the repair of a call runs its input mapping once', () => {
     `<serviceTask id="t" implementation="channel:pay"><extensionElements><q:param name="a" expression="late"/></extensionElements>
       <dataInputAssociation><assignment><from>=n + 1</from><to>n</to></assignment></dataInputAssociation></serviceTask>`,
   );
-  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn, ...manifest(6) }).start({ variables: { n: 0 } });
+  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn }).start({ variables: { n: 0 } });
   assert.deepEqual(instance.set({ late: 5 }).retry().variables, { n: 1, late: 5 });
 });
 
@@ -310,18 +296,13 @@ test('a wait for a condition goes on, and so does a condition under strict-condi
   assert.equal(start('{ wait: { condition: =gone.x = true } }').status, 'running');
   const choice =
     '{ choose: [{ when: =gone.x > 1, steps: [end] }, { when: =gone.x = 1, steps: [end] }] }, { call: pay }';
-  assert.deepEqual(callsOf(start(choice, manifest(6, 'strict-conditions: false'))), ['pay']);
-});
-
-test('edition 5 logs a step once, however often it runs', () => {
-  const loop = "{ for-each: i, in: '=[1, 2, 3]', steps: [{ set: { x: =gone, y: =lost } }] }";
-  assert.equal(loggedBy(start(loop, manifest(5))).length, 1);
+  assert.deepEqual(callsOf(start(choice, LENIENT)), ['pay']);
 });
 
 const rulesOf = (rules, hitPolicy = 'FIRST') =>
   table('Fee', rules, { inputs: ['amount', 'kind'], hitPolicy });
-const decided = (logic, variables, edition = 6) => {
-  const more = { 'rules/fee.dmn': decisionModel(inputData('amount', 'kind') + logic), ...manifest(edition) };
+const decided = (logic, variables) => {
+  const more = { 'rules/fee.dmn': decisionModel(inputData('amount', 'kind') + logic) };
   return start('{ decide: Fee, output: fee }, { call: pay }', more, variables);
 };
 const CAR = { amount: null, kind: 'car' };
@@ -377,12 +358,10 @@ for (const [name, logic, variables, cause] of [
     /kind.x cannot be/,
   ],
 ] as const) {
-  test(`a decision with ${name} stops its step, and edition 5 logs the same cause`, () => {
+  test(`a decision with ${name} stops its step`, () => {
     const instance = decided(logic, variables);
     assert.equal(instance.failureCode, 'SUTRA.CORE.DECISION_FAILED');
     assert.match(messageOf(instance), cause);
-    const older = decided(logic, variables, 5);
-    assert.deepEqual([loggedBy(older), callsOf(older)], [[messageOf(instance)], ['pay']]);
   });
 }
 
@@ -415,21 +394,20 @@ for (const [name, logic, variables, fee] of [
 }
 
 for (const cell of ['12, 13', 'not(12)', '[12, 13]', 'true']) {
-  test(`a string for the cell ${cell} stops its step, and edition 5 logs the same cause`, () => {
+  test(`a string for the cell ${cell} stops its step`, () => {
     const logic = rulesOf([`- | ${cell} -> 1`, '- | - -> 2']);
     const message = messageOf(decided(logic, CAR));
     assert.match(
       message,
       /the input is a string, and no cell of its column has that type, in rules\/fee.dmn:/,
     );
-    assert.deepEqual(loggedBy(decided(logic, CAR, 5)), [message]);
   });
 }
 
 test('a table with an index also stops at an input of another type', () => {
   const logic = rulesOf([...Array.from({ length: 20 }, (_, at) => `${at} | - -> ${at}`), '- | - -> -1']);
-  const feeOf = (amount, edition) => decided(logic, { amount, kind: 'car' }, edition).variables.fee;
-  assert.deepEqual([feeOf('12', 6), feeOf('12', 5), feeOf(12, 6), feeOf(99, 6)], [undefined, -1, 12, -1]);
+  const feeOf = (amount) => decided(logic, { amount, kind: 'car' }).variables.fee;
+  assert.deepEqual([feeOf('12'), feeOf(12), feeOf(99)], [undefined, 12, -1]);
 });
 
 for (const text of ['get or else(amount, 0)', 'if is defined(amount) then amount else 0']) {
@@ -445,6 +423,6 @@ test('a file of another engine goes on, and is not logged', () => {
     <process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/>
     <scriptTask id="t"><extensionElements><zeebe:script expression="=gone.x" resultVariable="x"/></extensionElements></scriptTask>
     </process></definitions>`;
-  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn, ...manifest(6) }).start();
-  assert.deepEqual([instance.status, loggedBy(instance)], ['completed', []]);
+  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn }).start();
+  assert.deepEqual([instance.status, instance.ofKind('warning')], ['completed', []]);
 });

@@ -1,12 +1,13 @@
-/** Small packages of edition 5, from the texts of their files. The main flow is `p`, and every channel that a flow calls exists. */
+/** Small packages, from the texts of their files. The main flow is `p`, and every channel that a flow calls exists. */
 import assert from 'node:assert/strict';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { Instance } from '../../../engine/core/instance.ts';
 import { file } from './program-steps.ts';
 
-export const PACKAGE = "edition: 5\nlabels: { tenant: acme, module: m, version: '1' }\n";
+export const PACKAGE = "labels: { tenant: acme, module: m, version: '1' }\n";
 export const STRICT = { 'package.yaml': `${PACKAGE}strict-conditions: true\n` };
+export const LENIENT = { 'package.yaml': `${PACKAGE}strict-conditions: false\n` };
 export const STABLE = { 'package.yaml': `${PACKAGE}stable-keys: true\n` };
 
 /** `channels` lists further entries of channels.yaml. */

@@ -8,18 +8,11 @@ import { Instance, type InstanceOptions } from '../../../engine/core/instance.ts
 import { play, type Row } from '../../../engine/core/scenario.ts';
 import { flow, type FlowOptions as TreeOptions } from '../../../support/flow-builder.ts';
 
-/** Leaves out the advice that edition 5 would run the flow differently, for tests of the earlier meaning. */
-export function withoutAdvice(findings) {
-  return findings.filter(
-    ({ message }) => !/does not end the flow|as if this repeat|does not wait for a branch/.test(message),
-  );
-}
-
-/** The process of a flow that has no other finding. */
+/** The process of a flow that has no finding. */
 export function compiled(tree: Flow, options: FlowOptions = {}): ProcessDefinition {
   const { processes, findings } = compileFlowTree(tree, [], options);
   assert.deepEqual(
-    withoutAdvice(findings).map(({ code, message }) => `${code} ${message}`),
+    findings.map(({ code, message }) => `${code} ${message}`),
     [],
   );
   const [process, second] = processes;

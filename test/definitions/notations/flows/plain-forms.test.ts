@@ -13,8 +13,8 @@ const FLOW = `steps:
 `;
 
 test('these forms run, and mean the same after a conversion to BPMN and back', () => {
-  const bpmn = flowToBpmn(file(FLOW), 5).text;
-  const [{ text }] = bpmnToFlows(file(bpmn, 'p.bpmn'), { edition: 5 }).flows;
+  const bpmn = flowToBpmn(file(FLOW)).text;
+  const [{ text }] = bpmnToFlows(file(bpmn, 'p.bpmn')).flows;
   for (const files of [{ 'flows/p.yaml': FLOW }, { 'bpmn/p.bpmn': bpmn }, { 'flows/p.yaml': text }]) {
     const { variables, sends } = instanceOf(files).start();
     assert.deepEqual(variables, {

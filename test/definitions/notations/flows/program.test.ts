@@ -66,23 +66,3 @@ test('a step that lint calls idle or unreachable never has an effect', () => {
   const counts = assertNoFault(checks.lint, 40);
   assertEnoughRuns(counts['idle indeed'] > 3, JSON.stringify(counts));
 });
-
-test('lint advises each flow for which edition 4 differs from the program', () => {
-  const counts = assertNoFault(checks.advice, 40);
-  assertEnoughRuns(counts['advised'] > 5 && counts['silent and right'] > 15, JSON.stringify(counts));
-});
-
-test('a flow makes the same calls under editions 4 and 5 once lint --to-edition has no finding', () => {
-  const counts = assertNoFault(checks.move, 40);
-  assertEnoughRuns(
-    counts['same without an edit'] > 2 && counts['same after the edits'] > 5,
-    JSON.stringify(counts),
-  );
-});
-
-// Lint knows no values, so it also advises a flow that is right only because a condition never holds, or two values are equal.
-test('edition 4 differs from the program for nearly every flow that lint advises', () => {
-  const { counts } = campaign(checks.silence, { seed, count: hasFewerRuns ? 5 : 50, maxShrunk: 0 });
-  const { 'advised and different': rightCount = 0, 'needless advice': needlessCount = 0 } = counts;
-  assertEnoughRuns(rightCount > 8 && needlessCount <= rightCount / 5, JSON.stringify(counts));
-});

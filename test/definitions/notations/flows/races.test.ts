@@ -1,14 +1,10 @@
-/** `parallel` with `any`: every way in which a branch finishes cancels the others, and no other end does. */
+/** `parallel` with `any`: a branch that finishes cancels the others, and an `end` in it ends the whole flow. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { buildDocument } from '../../../../definitions/notations/flows/build/document.ts';
-import { writeBpmn } from '../../../../definitions/notations/flows/convert/write-bpmn.ts';
-import { readFlow } from '../../../../definitions/notations/flows/read/read-flow.ts';
 import { compileBpmn } from '../../../../definitions/package/compile/compile-bpmn.ts';
 import { compileFlow } from '../../../../definitions/package/compile/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
 import { Instance } from '../../../engine/core/instance.ts';
-import { withoutAdvice } from './flow-scenario.ts';
 
 const file = (text, path = 'flows/subscription.yaml') => ({ path, content: new TextEncoder().encode(text) });
 const log = (id) => ({ send: 'log', id, body: `="${id}"` });
@@ -35,7 +31,7 @@ const race = (branch) =>
   );
 
 /** What the process sends, with the earliest timer fired first. */
-function run({ processes: [process] }) {
+function run({ processes: [process] }, status = 'completed') {
   const instance = new Instance(process).start();
   while (instance.status === 'running') {
     const [next] = instance.allWaits
@@ -44,7 +40,7 @@ function run({ processes: [process] }) {
     instance.nowMs = next.dueAtMs;
     instance.mustAdvance({ kind: 'timer', waitId: next.id });
   }
-  assert.equal(instance.status, 'completed');
+  assert.equal(instance.status, status);
   return instance.sends.map(({ body }) => body).filter((body) => body !== 'told');
 }
 
@@ -105,38 +101,35 @@ const PLACES = {
   ],
 };
 
+function sentAfterLastStep(placeName) {
+  if (!placeName.startsWith('a parallel')) return ['after'];
+  return placeName.endsWith('goes on') ? ['other-done', 'after'] : ['other-done'];
+}
+
 for (const [placeName, place] of Object.entries(PLACES)) {
   describe(`a branch that finishes in ${placeName}`, () => {
     for (const [endName, end] of Object.entries(ENDS)) {
       const flow = race(place(end));
-      const isOtherDone = placeName.startsWith('a parallel') && endName !== 'an end that terminates';
-      // A single path that goes on has no join, so it does not wait for one that ends.
-      const isJoined = endName !== 'the last step' || !placeName.endsWith('ends later');
-      const expected = isOtherDone && isJoined ? ['other-done', 'after'] : ['after'];
+      const expected = endName === 'the last step' ? sentAfterLastStep(placeName) : [];
+      const status = endName === 'an end that terminates' ? 'terminated' : 'completed';
 
       test(`at ${endName} cancels the other branch, also after conversion both ways`, () => {
         const compiled = compileFlow(flow);
-        assert.deepEqual(withoutAdvice(compiled.findings), []);
-        assert.deepEqual(run(compiled), expected);
+        assert.deepEqual(compiled.findings, []);
+        assert.deepEqual(run(compiled, status), expected);
         const bpmn = file(flowToBpmn(flow).text, 'bpmn/race.bpmn');
-        assert.deepEqual(run(compileBpmn(bpmn)), expected);
+        assert.deepEqual(run(compileBpmn(bpmn), status), expected);
         const { flows, findings } = bpmnToFlows(bpmn);
         assert.equal(flows.length, 1, JSON.stringify(findings));
         assert.match(flows[0].text, /any:/);
-        assert.deepEqual(run(compileFlow(file(flows[0].text))), expected);
-      });
-
-      test(`at ${endName} is warned of in edition 2 exactly if the other branch goes on there`, () => {
-        const stored = compileFlow(flow, { edition: 2 });
-        const codes = new Set(withoutAdvice(stored.findings).map(({ code }) => code));
-        assert.deepEqual([...codes], run(stored).includes('charge') ? ['SUTRA.DIALECT.EARLIER_EDITION'] : []);
+        assert.deepEqual(run(compileFlow(file(flows[0].text)), status), expected);
       });
     }
   });
 }
 
-test('the end of a handler that runs beside its try does not finish the branch', () => {
-  const beside = { after: 'PT1M', continue: true, steps: [{ end: 'reminded' }] };
+test('the last step of a handler that runs beside its try does not finish the branch', () => {
+  const beside = { after: 'PT1M', continue: true, steps: [log('told')] };
   const flow = race([{ id: 'block', try: [pause('work'), log('done')], 'on-timeout': beside }]);
   assert.deepEqual(run(compileFlow(flow)), ['done', 'after']);
 });
@@ -148,14 +141,6 @@ test('an error that leaves the race cancels the other branch', () => {
   ];
   const steps = [{ try: [{ parallel: { any } }], 'on-error': { steps: [log('after')] } }];
   assert.deepEqual(run(compileFlow(file(JSON.stringify({ steps })))), ['after']);
-});
-
-test('a stored flow with a named end keeps the other branch, and so does its BPMN as a flow', () => {
-  const flow = race([{ end: 'cancelled' }]);
-  assert.deepEqual(run(compileFlow(flow, { edition: 2 })), ['charge', 'after']);
-  const bpmn = writeBpmn(buildDocument(readFlow(flow).flow, [], 2).root);
-  const [{ text }] = bpmnToFlows(file(bpmn, 'bpmn/race.bpmn')).flows;
-  assert.deepEqual(run(compileFlow(file(text))), ['charge', 'after']);
 });
 
 test('a named end comes back from BPMN as it was written', () => {

@@ -192,7 +192,7 @@ describe('the runs of a long loop, whose records are in chunks, are undone once 
   function interrupted(busyUntilMs: number | null) {
     const charge = { call: 'charge', output: 'payment', compensate: [{ send: 'refund', body: '=payment' }] };
     const steps = [{ try: [long([charge])], 'on-timeout': { after: 'PT1M', steps: [all] } }];
-    const [process] = compileFlow(flowOf(steps), { edition: 5 }).processes;
+    const [process] = compileFlow(flowOf(steps)).processes;
     const requestOf = () => ({ busyUntilMs, isInDoubt: true });
     const instance = new Instance(process, { requestOf }).start();
     for (const n of numbers.slice(0, -1)) instance.answer('call-charge', n);
@@ -329,48 +329,4 @@ describe('BPMN without q:compensate', () => {
 test('compensate on a step that contains others is refused, with the place where it belongs', () => {
   const { findings } = compileFlow(flowOf([overItems([{ call: 'a' }], { compensate: [{ call: 'b' }] })]));
   assert.match(findings[0]?.message ?? '', /^for-each cannot have compensate; write it on a single step/);
-});
-
-describe('a flow that release 0.1.0 stored', () => {
-  const byHand = { send: 'log', id: 'by-hand', body: '="-b by hand"' };
-  const stored = (steps: Steps) => compileFlow(flowOf(steps), { edition: 1 });
-
-  for (const [where, steps] of [
-    ['after the handler', [work('a'), saga([work('b'), fail], [byHand]), all]],
-    ['in the handler', [work('a'), saga([work('b'), fail], [byHand, all])]],
-  ] as const) {
-    test(`does not undo twice what its handler undid by hand, with compensate ${where}`, () => {
-      const { findings, ...compiled } = stored(steps);
-      assert.ok(findings.some(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION'));
-      assert.deepEqual(run({ ...compiled, findings: [] }), ['+a', '+b', '-b by hand', '-a']);
-      assert.deepEqual(run(compileFlow(flowOf(steps), { edition: 2 })), [
-        '+a',
-        '+b',
-        '-b by hand',
-        '-b',
-        '-a',
-      ]);
-    });
-  }
-
-  test('undoes the steps of its try if the handler leaves that to compensate', () => {
-    assert.deepEqual(run(stored([work('a'), saga([work('b'), fail])])), ['+a', '+b', '-b', '-a']);
-  });
-});
-
-test('edition 3 warns at each undoable call that can be interrupted, and at no other', () => {
-  const call = (id, more = {}) => ({
-    call: 'bank',
-    id,
-    compensate: [{ call: 'bank', id: `undo-${id}` }],
-    ...more,
-  });
-  const source = flowOf([
-    saga([call('plain'), call('timed', { timeout: 'PT1H' }), overItems([call('looped')])]),
-  ]);
-  const { findings } = compileFlow(source, { edition: 3 });
-  assert.deepEqual(
-    findings.map(({ place }) => place.elementId),
-    ['timed', 'looped'],
-  );
 });

@@ -1,13 +1,13 @@
-/** `strict-conditions: true` stops an instance at a condition that is neither true nor false. */
+/** An instance stops at a condition that is neither true nor false, unless its package has `strict-conditions: false`. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
-import { callsOf, instanceOf, STRICT } from './flow-package.ts';
+import { callsOf, instanceOf, LENIENT } from './flow-package.ts';
 import { file } from './program-steps.ts';
 
 const CODE = 'SUTRA.CORE.CONDITION_NOT_BOOLEAN';
 const flowOf = (steps) => `steps: [${steps}, { call: pay }]`;
-const start = (steps, variables, more = STRICT) =>
+const start = (steps, variables, more = {}) =>
   instanceOf({ 'flows/p.yaml': flowOf(steps), ...more }).start({ variables });
 const UNTIL = '{ repeat: { until: =n > 1 }, steps: [{ call: work }] }';
 
@@ -20,19 +20,17 @@ for (const [name, steps] of Object.entries({
   throws: '{ call: work, throws: [{ code: LOW, when: =n < 1 }] }',
 })) {
   test(`a null in ${name} stops the flow and its BPMN, and a retry repeats no call`, () => {
-    const bpmn = flowToBpmn(file(flowOf(steps)), 5).text;
+    const bpmn = flowToBpmn(file(flowOf(steps))).text;
     for (const model of [{ 'flows/p.yaml': flowOf(steps) }, { 'bpmn/p.bpmn': bpmn }]) {
-      const instance = instanceOf({ ...model, ...STRICT })
-        .start()
-        .answer('call-work');
+      const instance = instanceOf(model).start().answer('call-work');
       assert.equal(instance.failureCode, CODE);
       assert.match(instance.snapshot.failure.message, /because n is null \(expression: n [<>] 1\)/);
       assert.deepEqual(callsOf(instance.set({ n: 2 }).retry()), ['work', 'pay']);
     }
   });
 
-  test(`without the key, a null in ${name} gives a warning`, () => {
-    const instance = start(steps, { n: null }, {}).answer('call-work');
+  test(`with strict-conditions: false, a null in ${name} gives a warning`, () => {
+    const instance = start(steps, { n: null }, LENIENT).answer('call-work');
     assert.equal(instance.failureCode, null);
     assert.deepEqual(
       instance.ofKind('warning').map(({ detail }) => detail.operand),
@@ -72,17 +70,15 @@ test('an until that gives a string stops the instance', () => {
 });
 
 test('no handler catches the null of a called flow', () => {
-  const called = { 'flows/q.yaml': 'steps: [{ choose: [{ when: =n > 1, steps: [end] }] }]', ...STRICT };
+  const called = { 'flows/q.yaml': 'steps: [{ choose: [{ when: =n > 1, steps: [end] }] }]' };
   const instance = start('{ try: [{ flow: q }], on-error: { steps: [end] } }', {}, called);
   assert.equal(instance.failureCode, CODE);
 });
 
 test('a loop of BPMN stays strict when it becomes a flow', () => {
-  const bpmn = flowToBpmn(file(flowOf(UNTIL)), 5).text.replace(/\(n .* != true/, 'more');
-  const [{ text }] = bpmnToFlows(file(bpmn, 'p.bpmn'), { edition: 5, stopsAtNullConditions: true }).flows;
-  const instance = instanceOf({ 'flows/p.yaml': text, ...STRICT })
-    .start()
-    .answer('call-work');
+  const bpmn = flowToBpmn(file(flowOf(UNTIL))).text.replace(/\(n .* != true/, 'more');
+  const [{ text }] = bpmnToFlows(file(bpmn, 'p.bpmn')).flows;
+  const instance = instanceOf({ 'flows/p.yaml': text }).start().answer('call-work');
   assert.match(instance.snapshot.failure.message, /because more is null/);
   assert.deepEqual(callsOf(instance.set({ more: false }).retry()), ['work', 'pay']);
 });

@@ -9,14 +9,14 @@ export const fileOf = (text) => ({
   content: new TextEncoder().encode(text),
 });
 
-export function compiled(text, edition = 5) {
+export function compiled(text) {
   const compile = text.startsWith('<') ? compileBpmn : compileFlow;
-  return compile(fileOf(text), { decisions: new AnyDecision(), edition });
+  return compile(fileOf(text), { decisions: new AnyDecision() });
 }
 
 /** Gives the process of a flow or a BPMN file, and the diagram that an engine serves for it. */
-export function drawn(text, edition = 5) {
-  const { processes, findings } = compiled(text, edition);
+export function drawn(text) {
+  const { processes, findings } = compiled(text);
   assert.ok(processes.length > 0, JSON.stringify(findings));
   return { process: processes[0], ...diagramOf(processes[0], [fileOf(text)]) };
 }

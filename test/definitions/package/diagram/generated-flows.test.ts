@@ -21,19 +21,11 @@ describe('the diagrams of generated flows', () => {
   before(() => {
     const random = new Random(seed);
     samples = [
-      ...fc.sample(flowTexts(), { seed, numRuns: COUNT }).map((text) => ({ text, edition: 4 })),
-      ...Array.from({ length: COUNT }, (_, index) => ({
-        text: JSON.stringify(generateFlow(random)),
-        edition: 5 + (index % 2),
-      })),
+      ...fc.sample(flowTexts(), { seed, numRuns: COUNT }),
+      ...Array.from({ length: COUNT }, () => JSON.stringify(generateFlow(random))),
     ]
-      .filter(({ text, edition }) => compiled(text, edition).processes.length > 0)
-      .map(({ text, edition }) => ({
-        text,
-        edition,
-        flow: readFlow(fileOf(text)).flow,
-        ...drawn(text, edition),
-      }));
+      .filter((text) => compiled(text).processes.length > 0)
+      .map((text) => ({ text, flow: readFlow(fileOf(text)).flow, ...drawn(text) }));
     assert.ok(samples.length > COUNT, `${samples.length} were drawn`);
   });
 
@@ -89,21 +81,18 @@ describe('the diagrams of generated flows', () => {
   it('add only names to the model, and give the same flow back after a modeler has saved them', async () => {
     const moddle = new BpmnModdle();
     const withoutNames = (xml) => xml.replaceAll(/(<bpmn:\w+ id="[^"]*") name="[^"]*"/g, '$1');
-    for (const { text, edition, xml } of samples.filter((_, index) => index % 4 === 0)) {
-      const plain = flowToBpmn(fileOf(text), edition).text;
+    for (const { text, xml } of samples.filter((_, index) => index % 4 === 0)) {
+      const plain = flowToBpmn(fileOf(text)).text;
       assert.equal(
         withoutNames(xml.replace(/ *<bpmndi:BPMNDiagram[^]*BPMNDiagram>\n/, '')),
         withoutNames(plain),
       );
       const saved = (await moddle.toXML((await moddle.fromXML(xml)).rootElement)).xml;
       const [savedModel, model] = [saved, xml].map((each) =>
-        JSON.stringify(saidBy(compiled(each, edition).processes[0])),
+        JSON.stringify(saidBy(compiled(each).processes[0])),
       );
       assert.equal(savedModel, model);
-      assert.deepEqual(
-        bpmnToFlows(fileOf(saved), { edition }).flows,
-        bpmnToFlows(fileOf(plain), { edition }).flows,
-      );
+      assert.deepEqual(bpmnToFlows(fileOf(saved)).flows, bpmnToFlows(fileOf(plain)).flows);
     }
   });
 });

@@ -148,7 +148,7 @@ describe('the examples and templates', () => {
   it('have a clean diagram in each BPMN file, and get one for each flow', () => {
     for (const [path, text] of textsOf(/\.bpmn$/)) assert.deepEqual(faultsOf(text), [], path);
     for (const [path, text] of textsOf(/flows\/.*\.yaml$/))
-      assert.deepEqual(faultsOf(flowToDrawnBpmn(fileOf(text), 5).text), [], path);
+      assert.deepEqual(faultsOf(flowToDrawnBpmn(fileOf(text)).text), [], path);
   });
 
   it('have what dmn-js needs in each DMN file: version 1.3, ids in the tables, and a diagram', () => {

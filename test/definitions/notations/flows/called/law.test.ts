@@ -139,18 +139,14 @@ function storyOf(run, seed) {
   return [...story, run.status].join('; ');
 }
 
-const packageOf = (edition) => ({
-  'package.yaml': { labels: { tenant: 't', module: 'm', version: '1' }, edition },
-});
+/** Each place leaves out one in this many blocks, because compiling all pairs takes long. */
+const STRIDE = 3;
 
-/** Each place gets one in this many blocks, because compiling all pairs takes long. */
-const STRIDE = 6;
-
-function assertLaw(placeName, blockName, edition, storyCount = 6) {
+function assertLaw(placeName, blockName, storyCount = 6) {
   const runOf = (steps, others) => {
     const last = { choose: [{ when: '=true', steps: [fail] }], id: 'last' };
     const main = { steps: [saga(...places[placeName](steps), last)] };
-    return new Run({ ...packageOf(edition), main, ...others });
+    return new Run({ main, ...others });
   };
   const steps = blocks[blockName];
   const inline = runOf(steps);
@@ -165,25 +161,24 @@ function assertLaw(placeName, blockName, edition, storyCount = 6) {
     );
 }
 
-for (const [shift, edition] of [5, 4, undefined, 6].entries())
-  for (const [row, place] of Object.keys(places).entries())
-    test(`blocks in ${place}, under edition ${edition ?? 'none'}`, () => {
-      for (const [column, block] of Object.keys(blocks).entries())
-        if ((shift + row + column) % STRIDE === 0) assertLaw(place, block, edition);
-    });
+for (const [row, place] of Object.keys(places).entries())
+  test(`blocks in ${place}`, () => {
+    for (const [column, block] of Object.keys(blocks).entries())
+      if ((row + column) % STRIDE !== 0) assertLaw(place, block);
+  });
 
 for (const place of Object.keys(places))
   test(`a handler that outlives its flow, in ${place}`, () => {
-    for (const block of ['a reminder', 'a reminder with undo steps']) assertLaw(place, block, 5, 20);
+    for (const block of ['a reminder', 'a reminder with undo steps']) assertLaw(place, block, 20);
   });
 
 test('a branch is no slower for calling a flow', () =>
-  assertLaw('a race without a wait', 'steps that do not wait', 5));
+  assertLaw('a race without a wait', 'steps that do not wait'));
 
 test('an undo step is not undoable as the last call of its try', () =>
-  assertLaw('a try with undo steps', 'a signal', 5));
+  assertLaw('a try with undo steps', 'a signal'));
 
-test('inputs, result, rethrow and compensate by id work under every edition', () => {
+test('inputs, result, rethrow and compensate by id work together', () => {
   const part = { inputs: { n: 'number' }, result: { twice: '=n * 2' }, steps: [undoable('a', '=n')] };
   const handler = { steps: [{ compensate: 'part' }, ...undo('seen', '=got.twice'), 'rethrow'] };
   const tried = {
@@ -192,9 +187,7 @@ test('inputs, result, rethrow and compensate by id work under every edition', ()
     'on-error': handler,
   };
   const main = { steps: [{ try: [tried], 'on-error': { code: 'BROKEN', steps: undo('last', '=n') } }] };
-  for (const edition of [undefined, 1, 2, 3, 4, 5]) {
-    const run = new Run({ ...packageOf(edition), main, part });
-    assert.equal(run.another().start().failureCode, 'SUTRA.CORE.SIGNATURE_MISMATCH');
-    assert.deepEqual(run.start({ variables: { n: 1 } }).undone(), ['una 2', 'unseen 4', 'unlast 1']);
-  }
+  const run = new Run({ main, part });
+  assert.equal(run.another().start().failureCode, 'SUTRA.CORE.SIGNATURE_MISMATCH');
+  assert.deepEqual(run.start({ variables: { n: 1 } }).undone(), ['una 2', 'unseen 4', 'unlast 1']);
 });

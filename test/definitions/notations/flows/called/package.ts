@@ -6,7 +6,7 @@ import { DEPLOYMENT_ID, directory, inbound, Instance, START_MS } from '../../../
 /** @param flows the data of each flow by its id. A key with a dot is the path of another file. */
 export function filesOf(flows) {
   const all = {
-    'package.yaml': { labels: { tenant: 't', module: 'm', version: '1' }, edition: 5 },
+    'package.yaml': { labels: { tenant: 't', module: 'm', version: '1' } },
     'channels.yaml': {
       channels: [
         { name: 'work', transport: 'pull' },

@@ -35,7 +35,7 @@ function modelOf(option, text) {
 }
 
 const processOf = (option, text) => modelOf(option, text).processes.get('p');
-const asBpmn = (flow) => getOrAdd(converted, flow, () => flowToBpmn(file(flow), 5).text);
+const asBpmn = (flow) => getOrAdd(converted, flow, () => flowToBpmn(file(flow)).text);
 
 /** Names all options that fail, and not only the first. */
 function checkEach(chosen, check) {
@@ -97,7 +97,7 @@ test('each option survives a conversion to BPMN, and back', () => {
     const expected = saidBy(processOf(option, flow));
     const bpmn = asBpmn(flow);
     assert.deepEqual(saidBy(processOf(option, bpmn)), expected);
-    const { flows, findings } = bpmnToFlows(file(bpmn, 'p.bpmn'), { edition: 5 });
+    const { flows, findings } = bpmnToFlows(file(bpmn, 'p.bpmn'));
     assert.equal(flows.length, 1, JSON.stringify(findings));
     assert.deepEqual(saidBy(processOf(option, flows[0].text)), expected);
   });

@@ -170,10 +170,10 @@ export function changeOf(version, random) {
   return { ...change, next: withInputs(next) };
 }
 
-export function compileVersion({ flow, contract }, edition) {
+export function compileVersion({ flow, contract }) {
   const channels = `{ name: source, transport: pull, codec: 'urn:source' },
     { name: typed, transport: pull, codec: 'urn:answer', task: { input: 'urn:input' } }, `;
-  const files = filesOf(flow, edition).map(({ path, content }) => ({
+  const files = filesOf(flow).map(({ path, content }) => ({
     path,
     content:
       path === 'channels.yaml'

@@ -2,24 +2,17 @@
 import { Random } from '../../../../system/fuzz/random.ts';
 import { EngineRun } from './engine-run.ts';
 import { Program } from './program.ts';
-import { allIn } from './steps.ts';
 
 const MAX_TURNS = 150;
 /** So many orders of the program's paths are tried before a run counts as different. */
 const MAX_ORDERS = 300;
 
-/**
- * @param isTame Workers return nothing to a call without `output`, and hold no call that is interrupted. Lint cannot foresee
- * what other workers do under an earlier edition.
- */
-export function worldOf(flow, seed, isTame = false) {
-  const silentIds = allIn(flow.steps).flatMap(({ id, output }) => (isTame && output === undefined ? id : []));
+export function worldOf(seed) {
   return {
-    isSilent: (id) => silentIds.includes(id),
     // A saga shows its faults only if calls fail, and the steps after it only if they do not.
-    errorRate: isTame ? new Random(seed, 'errors').pick([0.05, 0.2, 0.4]) : 0.1,
+    errorRate: 0.1,
     payload: { ok: new Random(seed).chance(0.5) },
-    isTaken: (label) => !isTame && new Random(seed, label).chance(0.7),
+    isTaken: (label) => new Random(seed, label).chance(0.7),
   };
 }
 
@@ -45,7 +38,7 @@ function answerTo(label, world, random, number) {
   if (id !== undefined && !id.startsWith('sure') && random.chance(world.errorRate))
     return { error: 'E', variables: id.startsWith('inner') ? {} : { [`${id}Why`]: number } };
   // The worker protocol answers a task without a result with its request.
-  if (id !== undefined && (random.chance(0.1) || world.isSilent(id))) return { result: JSON.parse(request) };
+  if (id !== undefined && random.chance(0.1)) return { result: JSON.parse(request) };
   return { result: { ok: random.chance(0.5), a: number } };
 }
 
@@ -74,8 +67,8 @@ function pickOf(order) {
 }
 
 /** Returns the program that has followed one run of the engine, and how they differ, or null. */
-export function compare(flow, model, seed, isTame) {
-  const world = { ...worldOf(flow, seed, isTame), isStrict: model.edition >= 6 };
+export function compare(flow, model, seed) {
+  const world = worldOf(seed);
   const run = new EngineRun(model, world);
   const turns = play(run, world, seed);
   const random = new Random(seed, 'orders');

@@ -13,7 +13,7 @@ import {
   typedVersion,
 } from './changes.ts';
 import { play, worldOf } from './compare.ts';
-import { earlierEditionOf, EngineRun } from './engine-run.ts';
+import { EngineRun } from './engine-run.ts';
 
 const ajv = new Ajv({ validateSchema: false });
 /** ajv compiles each schema object only once. */
@@ -31,7 +31,7 @@ function harmsOf(version, model, next, seed, hasOptional) {
       harms.push(`${what} ${JSON.stringify(value)}: ${ajv.errorsText()}`);
   };
   const random = new Random(seed, 'typed');
-  const world = worldOf(version.flow, seed);
+  const world = worldOf(seed);
   const run = new EngineRun(model, world);
   const turn = run.turn.bind(run);
   run.turn = (label, usual) => {
@@ -51,12 +51,12 @@ function harmsOf(version, model, next, seed, hasOptional) {
 }
 
 /** @param findingsOf stands in for the comparison, to show that the oracle notices a wrong one */
-export function judgeDeployment(flow, seed, edition, findingsOf = changeFindings) {
+export function judgeDeployment(flow, seed, findingsOf = changeFindings) {
   const random = new Random(seed, 'change');
   const version = typedVersion(flow, random);
   const { next, isSafe, ...change } = changeOf(version, random);
-  const before = compileVersion(version, earlierEditionOf(edition, seed)).model;
-  const after = compileVersion(next, edition).model;
+  const before = compileVersion(version).model;
+  const after = compileVersion(next).model;
   if (before === null || after === null) return 'refused';
   // Advice about outside senders must not excuse harm to an instance.
   const finding = findingsOf(before, after).find(({ code }) => code !== 'SUTRA.CHANGE.SENDERS_UNKNOWN');

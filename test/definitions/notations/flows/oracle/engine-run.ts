@@ -14,7 +14,6 @@ import { checkInvariants, contentsOf } from '../../../../engine/core/invariants.
 import { takeTurn } from '../../../../engine/core/stored-instance.ts';
 import { decisionModel, inputData, literal } from '../../../../support/decisions.ts';
 import { ValueRows, withTinySizes } from '../../../../support/tiny-storage.ts';
-import { Random } from '../../../../system/fuzz/random.ts';
 import { allIn, callLabel } from './steps.ts';
 
 const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
@@ -31,7 +30,7 @@ export function textOf(flow) {
 }
 
 /** Returns the file of the process `p`, and one for each flow with inputs that it holds. */
-function modelsOf(flow, edition, notation) {
+function modelsOf(flow, notation) {
   const main = structuredClone(flow);
   const flows = new Map([['p', main]]);
   for (const step of allIn(main.steps).filter(({ signature }) => signature !== undefined)) {
@@ -39,10 +38,10 @@ function modelsOf(flow, edition, notation) {
     delete step.signature;
     delete step.steps;
   }
-  return [...flows].map(([id, each]) => notations[notation](textOf(each), edition, id));
+  return [...flows].map(([id, each]) => notations[notation](textOf(each), id));
 }
 
-function packageOf(models, text, edition) {
+function packageOf(models, text) {
   const channels = [
     '{ name: orders, transport: http }',
     '{ name: work, transport: pull }',
@@ -54,7 +53,7 @@ function packageOf(models, text, edition) {
   const undo = '{ call: work, id: sureBack, input: { at: =at, given: =got } }';
   return [
     ...models,
-    fileOf('package.yaml', `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`),
+    fileOf('package.yaml', "labels: { tenant: t, module: m, version: '1' }"),
     fileOf('channels.yaml', `channels: [${channels.join(', ')}]`),
     ...(text.includes('Rule') ? [fileOf('rules/rule.dmn', rule)] : []),
     ...(text.includes('text.txt.hbs') ? [fileOf('templates/text.txt.hbs', 'text')] : []),
@@ -67,34 +66,31 @@ function packageOf(models, text, edition) {
 
 /** Turns the text of a flow into the file that runs: itself, the BPMN that `convert` writes, or the flow read back from that. */
 export const notations = {
-  flow: (text, _, id = 'p') => fileOf(`flows/${id}.yaml`, text),
-  bpmn: (text, edition, id = 'p') => {
-    const { text: xml, findings } = flowToBpmn(notations.flow(text, edition, id), edition);
+  flow: (text, id = 'p') => fileOf(`flows/${id}.yaml`, text),
+  bpmn: (text, id = 'p') => {
+    const { text: xml, findings } = flowToBpmn(notations.flow(text, id));
     if (xml === null) throw new Error(`convert refuses the flow: ${JSON.stringify(findings)}`);
     return fileOf(`bpmn/${id}.bpmn`, xml);
   },
-  'flow again': (text, edition, id) => {
-    const { flows, findings } = bpmnToFlows(notations.bpmn(text, edition, id), { edition });
+  'flow again': (text, id) => {
+    const { flows, findings } = bpmnToFlows(notations.bpmn(text, id));
     if (flows.length === 0) throw new Error(`convert refuses its own BPMN: ${JSON.stringify(findings)}`);
-    return notations.flow(flows[0].text, edition, id);
+    return notations.flow(flows[0].text, id);
   },
 };
 
-export function compile(flow, edition, notation = 'flow') {
+export function compile(flow, notation = 'flow') {
   const text = textOf(flow);
-  return compilePackage(packageOf(modelsOf(flow, edition, notation), text, edition));
+  return compilePackage(packageOf(modelsOf(flow, notation), text));
 }
 
-/** Half of the earlier versions have edition 5, so that their instances also move to a later one. */
-export const earlierEditionOf = (edition, seed) => new Random(seed, 'edition').pick([5, edition]);
-
-export function filesOf(flow, edition) {
+export function filesOf(flow) {
   const text = textOf(flow);
-  return packageOf(modelsOf(flow, edition, 'flow'), text, edition);
+  return packageOf(modelsOf(flow, 'flow'), text);
 }
 
-export function lint(flow, edition) {
-  return lintFiles(filesOf(flow, edition)).filter(({ place }) => /^flows\/(?:p\.|of-)/.test(place.file));
+export function lint(flow) {
+  return lintFiles(filesOf(flow)).filter(({ place }) => /^flows\/(?:p\.|of-)/.test(place.file));
 }
 
 export class EngineRun {

@@ -2,18 +2,15 @@
  * Random flows of all verbs, as the data of a YAML file. The verb is the first key of a step.
  *
  * A place knows which names its steps may read and write, so a flow has no race and reads nothing after its loop.
- * A careless flow ignores that now and then. A flow for edition 4 has no newer key, and does not rely on merged results.
- * Only `hasFunctions` brings flows with `inputs`, and `rethrow`, which release 0.5.0 refuses.
+ * A careless flow ignores that now and then.
+ * Only `hasFunctions` brings flows with `inputs`, and `rethrow`.
  * With `endsUndone`, most flows undo their steps near the end, which shows an undo step that was lost.
  */
 import { allIn, undoOf } from './steps.ts';
 
 const MAX_DEPTH = 3;
 
-export function generateFlow(
-  random,
-  { isCareless = false, isForEdition4 = false, hasFunctions = false, endsUndone = false } = {},
-) {
+export function generateFlow(random, { isCareless = false, hasFunctions = false, endsUndone = false } = {}) {
   const at = {
     reads: ['order'],
     writes: [],
@@ -23,11 +20,11 @@ export function generateFlow(
     updatesCount: true,
     loop: null,
   };
-  const generator = new Generator(random, isCareless, isForEdition4);
+  const generator = new Generator(random, isCareless);
   generator.hasFunctions = hasFunctions;
   const first = { set: { count: 0, ...(random.chance(0.7) && { a: 1 }) }, id: 'first' };
   if (first.set.a !== undefined) learn(at, 'a');
-  const isShared = !isForEdition4 && random.chance(0.2);
+  const isShared = random.chance(0.2);
   generator.sharedNames = isShared ? ['seen'] : [];
   const steps = generator.steps(at, 2, 4, true);
   if (JSON.stringify(steps).includes('later'))
@@ -52,20 +49,13 @@ class Generator {
   #endedNames = [];
   #allNames = ['order'];
 
-  constructor(random, isCareless, isForEdition4) {
+  constructor(random, isCareless) {
     this.random = random;
     this.isCareless = isCareless;
-    this.isForEdition4 = isForEdition4;
   }
 
   steps(at, min = 1, max = 3, isTop = false) {
-    const steps = Array.from({ length: this.random.between(min, max) }, () => this.#step(at)).flatMap(
-      (step) =>
-        // Lint takes a `choose` right after a `repeat` for a check of its result, which the program knows nothing of.
-        this.isForEdition4 && step.repeat
-          ? [step, { call: 'work', id: this.#id('sure'), input: { at: `=[${at.items.join(', ')}]` } }]
-          : step,
-    );
+    const steps = Array.from({ length: this.random.between(min, max) }, () => this.#step(at));
     if (isTop) return [...steps, this.#call({ ...at, isUndo: true }), ...this.#maybe(0.3, () => this.#end())];
     return steps;
   }
@@ -92,7 +82,7 @@ class Generator {
       [at.readsCount && at.depth === 0 ? 1 : 0, () => ({ reply: this.#list(at), id: this.#id('reply') })],
       [1, () => this.#flow(at)],
       [this.hasFunctions ? 9 >> (at.callDepth ?? 0) : 0, () => this.#function(at)],
-      [this.isForEdition4 ? 0 : waits * 2, () => this.#timedFlow(at)],
+      [waits * 2, () => this.#timedFlow(at)],
       [waits * 2, () => this.#wait(at)],
       [waits, () => this.#userTask(at)],
       [at.canEscalate ? 3 : 0, () => ({ escalate: 'LATE', id: this.#id('escalate') })],
@@ -135,14 +125,7 @@ class Generator {
     return { at: `=[${at.items.join(', ')}]`, given: `=[${this.#read(at)}, ${this.#read(at)}]` };
   }
 
-  /** Lint cannot know that a condition never holds, so in a flow for edition 4 each one may. */
   #condition(at) {
-    const comparison = this.#comparison(at);
-    if (!this.isForEdition4 || comparison.startsWith('=order.')) return comparison;
-    return `${comparison} or order.ok = ${this.random.chance(0.5)}`;
-  }
-
-  #comparison(at) {
     const name = this.#read(at);
     if (name === 'count') return `=count > ${this.random.below(2)}`;
     if (at.items.includes(name)) return `=${name} = ${this.random.between(1, 2)}`;
@@ -193,10 +176,10 @@ class Generator {
       input: this.#input(at),
     };
     if (this.random.chance(0.1)) step.input.a = 9;
-    if (!this.isForEdition4 && (at.readsCount || at.isUndo) && this.random.chance(0.08)) delete step.input;
+    if ((at.readsCount || at.isUndo) && this.random.chance(0.08)) delete step.input;
     if (this.random.chance(0.7)) step.output = this.#written(at);
     if (at.isUndo) return step;
-    if (!this.isForEdition4 && at.depth === 0 && step.output === undefined && this.random.chance(0.3))
+    if (at.depth === 0 && step.output === undefined && this.random.chance(0.3))
       return { ...step, merge: true };
     if (at.isTried && this.random.chance(0.15)) step.timeout = 'P1D';
     if (at.isTried && step.output !== undefined && this.random.chance(0.1))
@@ -213,7 +196,7 @@ class Generator {
 
   #decide(at) {
     const step = { decide: 'Rule', id: this.#id('decide'), input: { given: this.#list(at) } };
-    return this.isForEdition4 || this.random.chance(0.6) ? { ...step, output: this.#written(at) } : step;
+    return this.random.chance(0.6) ? { ...step, output: this.#written(at) } : step;
   }
 
   #render(at) {
@@ -226,7 +209,7 @@ class Generator {
     const input = this.#input(at);
     // The steps that run the called flow differ in what they give it.
     const step = {
-      flow: !this.isForEdition4 && this.random.chance(0.6) ? 'saga' : 'called',
+      flow: this.random.chance(0.6) ? 'saga' : 'called',
       id,
       input: { ...input, at: `=[${[...at.items, id.slice(4)].join(', ')}]` },
     };
@@ -311,9 +294,8 @@ class Generator {
     ];
     if (at.isTried) jumps.push(jumps[1]);
     if (at.canRethrow && this.random.chance(0.6)) return { rethrow: null, id: this.#id('rethrow') };
-    if (!this.isForEdition4 && at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
-    if (!this.isForEdition4 && at.loop === 'sequence')
-      jumps.push(() => ({ break: null, id: this.#id('break') }));
+    if (at.loop !== null) jumps.push(() => ({ next: null, id: this.#id('next') }));
+    if (at.loop === 'sequence') jumps.push(() => ({ break: null, id: this.#id('break') }));
     return this.random.pick(jumps)();
   }
 
@@ -373,7 +355,7 @@ class Generator {
     if (this.random.chance(0.04)) step.in = '=[]';
     const isSequence = this.random.chance(0.35);
     if (isSequence) step['one-by-one'] = true;
-    else if (!this.isForEdition4 && this.random.chance(0.3)) step['at-once'] = 2;
+    else if (this.random.chance(0.3)) step['at-once'] = 2;
     const inside = this.#inner(at, {
       reads: [...at.reads],
       writes: isSequence ? [...at.writes] : [],
@@ -384,7 +366,7 @@ class Generator {
     step.steps = this.steps(inside);
     if (this.random.chance(0.15)) step.until = this.#condition(inside);
     const own = inside.reads.filter((name) => /^(?:v|list)\d/.test(name) && !at.reads.includes(name));
-    const collected = own.filter(() => this.random.chance(0.6)).slice(0, this.isForEdition4 ? 1 : 2);
+    const collected = own.filter(() => this.random.chance(0.6)).slice(0, 2);
     if (collected.length > 0)
       step.collect = Object.fromEntries(collected.map((name) => [learn(at, this.#id('list')), name]));
     // A later step may use such a name again, for a variable of its own.

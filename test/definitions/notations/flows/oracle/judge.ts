@@ -1,9 +1,7 @@
 /** Asks of one flow everything that the program can tell, and reports each fault with the smallest flow that has it. */
-import { lintModel } from '../../../../../definitions/checks/lint/index.ts';
 import { Random } from '../../../../system/fuzz/random.ts';
 import { compare, play, worldOf } from './compare.ts';
 import { judgeDeployment } from './deployments.ts';
-import { judgeMove } from './edition-move.ts';
 import { compile, lint, notations, textOf } from './engine-run.ts';
 import { generateFlow } from './generate.ts';
 import { generateLongLoop } from './long-loops.ts';
@@ -17,8 +15,6 @@ import { allIn } from './steps.ts';
 const UNREACHABLE = 'SUTRA.FLOWS.UNREACHABLE';
 /** These findings say that a step or a handler never has an effect. */
 const IDLE = /COMPENSATION_EMPTY|COMPENSATION_NEVER_RUNS|BOUNDARY_NEVER_OCCURS|ERROR_NEVER_THROWN/;
-/** This is the advice that an edition gives a flow another meaning than it seems to have. */
-const ADVICE = 'SUTRA.DIALECT.EARLIER_EDITION';
 
 const errorsOf = ({ findings }) => findings.filter(({ severity }) => severity === 'error');
 const ordersOf = (seed, count) => Array.from({ length: count }, (_, index) => `${seed}.${index}`);
@@ -26,24 +22,24 @@ const fault = (kind, story) => ({ kind, story });
 
 function programsOf(flow, seed, count) {
   return ordersOf(seed, count).map((order) => {
-    const world = worldOf(flow, order);
+    const world = worldOf(order);
     const program = new Program(flow, world);
     play(program, world, order);
     return program;
   });
 }
 
-function firstDifference(flow, model, orders, isTame) {
+function firstDifference(flow, model, orders) {
   for (const order of orders) {
-    const { difference } = compare(flow, model, order, isTame);
+    const { difference } = compare(flow, model, order);
     if (difference !== null) return difference;
   }
   return null;
 }
 
-function meaningOf(flow, seed, edition, notationNames) {
+function meaningOf(flow, seed, notationNames) {
   for (const notation of notationNames) {
-    const compiled = compile(flow, edition, notation);
+    const compiled = compile(flow, notation);
     const [error] = errorsOf(compiled);
     if (error?.code === UNREACHABLE) return 'has a step that cannot be reached';
     if (error !== undefined)
@@ -57,10 +53,10 @@ function meaningOf(flow, seed, edition, notationNames) {
 /** Each check returns a fault, or a word that says how the flow has passed. */
 export const checks = {
   /** The flow does what the program does. */
-  meaning: { judge: (flow, seed, edition) => meaningOf(flow, seed, edition, ['flow']) },
+  meaning: { judge: (flow, seed) => meaningOf(flow, seed, ['flow']) },
 
   /** So do its BPMN, and the flow that is read back from that. */
-  convert: { judge: (flow, seed, edition) => meaningOf(flow, seed, edition, Object.keys(notations)) },
+  convert: { judge: (flow, seed) => meaningOf(flow, seed, Object.keys(notations)) },
 
   /** A migration from an earlier version, and the retry of a failed undo step, change no call. */
   repairs: { judge: judgeRepairs },
@@ -68,11 +64,11 @@ export const checks = {
   /** The flow still does what the program does when blocks of it are moved into flows with inputs. */
   law: {
     options: { endsUndone: true },
-    judge(flow, seed, edition) {
+    judge(flow, seed) {
       const moved = split(flow, seed);
       if (!allIn(moved.steps).some(({ signature }) => signature)) return 'nothing can be moved';
-      const compiled = compile(moved, edition);
-      if (compiled.model === null && compile(flow, edition).model === null) return 'refused';
+      const compiled = compile(moved);
+      if (compiled.model === null && compile(flow).model === null) return 'refused';
       const story =
         errorsOf(compiled)[0]?.message ?? firstDifference(flow, compiled.model, ordersOf(seed, 3));
       if (story === null) return 'same';
@@ -85,7 +81,7 @@ export const checks = {
 
   'meaning-of-long-loops': {
     generate: generateLongLoop,
-    judge: (flow, seed, edition) => meaningOf(flow, seed, edition, ['flow']),
+    judge: (flow, seed) => meaningOf(flow, seed, ['flow']),
   },
   'repairs-of-long-loops': { generate: generateLongLoop, judge: judgeRepairs },
 
@@ -104,8 +100,8 @@ export const checks = {
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {
     options: { isCareless: true },
-    judge(flow, seed, edition) {
-      const compiled = compile(flow, edition);
+    judge(flow, seed) {
+      const compiled = compile(flow);
       if (compiled.model === null) return `refused with ${errorsOf(compiled)[0].code}`;
       const [name] = programsOf(flow, seed, 5).flatMap(({ races }) => [...races]);
       if (name !== undefined) return fault('race is accepted', name);
@@ -116,8 +112,8 @@ export const checks = {
 
   /** A step that lint calls idle or unreachable has no effect in any run. */
   lint: {
-    judge(flow, seed, edition) {
-      const findings = lint(flow, edition).filter(({ code }) => code === UNREACHABLE || IDLE.test(code));
+    judge(flow, seed) {
+      const findings = lint(flow).filter(({ code }) => code === UNREACHABLE || IDLE.test(code));
       if (findings.length === 0) return 'no such finding';
       const programs = programsOf(flow, seed, 40);
       const wrong = findings.find(({ code, place: { elementId } }) =>
@@ -128,73 +124,32 @@ export const checks = {
       return wrong === undefined ? 'idle indeed' : fault(`wrong ${wrong.code}`, JSON.stringify(wrong));
     },
   },
-
-  /** Where edition 4 differs from the program, lint advises. */
-  advice: {
-    options: { isForEdition4: true },
-    judge(flow, seed) {
-      const { model, advisedIds } = adviceOf(flow);
-      if (model === null) return 'refused';
-      if (advisedIds.length > 0) return 'advised';
-      const difference = firstDifference(flow, model, ordersOf(seed, 8), true);
-      return difference === null ? 'silent and right' : fault('no advice', difference);
-    },
-  },
-
-  /** A flow for which `lint --to-edition 5` has no finding left makes the calls that it made under edition 4. */
-  move: { options: { isForEdition4: true }, judge: judgeMove },
-  'careless move': { options: { isCareless: true }, judge: judgeMove },
-
-  /** Where lint advises at a step that runs, edition 4 differs from the program. */
-  silence: {
-    options: { isForEdition4: true },
-    judge(flow, seed) {
-      const { model, advisedIds } = adviceOf(flow);
-      if (model === null || advisedIds.length === 0) return 'no advice';
-      const reachedIds = new Set();
-      for (const order of ordersOf(seed, 60)) {
-        const { program, difference } = compare(flow, model, order, true);
-        if (difference !== null) return 'advised and different';
-        for (const id of advisedIds) if (program.reached.has(id)) reachedIds.add(id);
-      }
-      return reachedIds.size === 0
-        ? 'advised at steps that never ran'
-        : fault('needless advice', [...reachedIds].join(', '));
-    },
-  },
 };
 
 for (const name of ['meaning', 'convert', 'repairs', 'lint'])
   checks[`${name}-of-functions`] = { ...checks[name], options: { hasFunctions: true, endsUndone: true } };
 
-function adviceOf(flow) {
-  const { model, findings } = compile(flow, 4);
-  const all = [...findings, ...(model === null ? [] : lintModel(model, { operator: null }))];
-  return { model, advisedIds: all.flatMap(({ code, place }) => (code === ADVICE ? place.elementId : [])) };
-}
-
-function verdictOf(check, flow, seed, edition) {
+function verdictOf(check, flow, seed) {
   try {
-    return check.judge(flow, seed, edition);
+    return check.judge(flow, seed);
   } catch (error) {
     return fault(`throws ${error.message.slice(0, 30)}`, error.stack);
   }
 }
 
-/** Judges flows, and counts the verdicts. Unless `edition` is given, every third flow has edition 5 and the others 6. The first `maxShrunk` faults are shrunk and reported. */
-export function campaign(check, { seed, count, from = 0, maxShrunk = 1, edition: given }) {
+/** Judges flows, and counts the verdicts. The first `maxShrunk` faults are shrunk and reported. */
+export function campaign(check, { seed, count, from = 0, maxShrunk = 1 }) {
   const counts = {};
   const reports = [];
   for (let index = from; index < from + count; index += 1) {
     const own = `${seed}-${index}`;
-    const edition = given ?? (index % 3 === 2 ? 5 : 6);
     const flow = (check.generate ?? generateFlow)(new Random(own), check.options);
-    const verdict = verdictOf(check, flow, own, edition);
+    const verdict = verdictOf(check, flow, own);
     const { kind = verdict } = verdict;
     counts[kind] = (counts[kind] ?? 0) + 1;
     if (kind === verdict || reports.length >= maxShrunk) continue;
-    const small = shrink(flow, (each) => verdictOf(check, each, own, edition).kind === kind);
-    const { story } = verdictOf(check, small, own, edition);
+    const small = shrink(flow, (each) => verdictOf(check, each, own).kind === kind);
+    const { story } = verdictOf(check, small, own);
     reports.push(`${kind} (seed ${seed}, flow ${index}):\n${textOf(small)}${story}`);
   }
   return { counts, reports };

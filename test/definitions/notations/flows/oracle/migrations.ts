@@ -11,7 +11,7 @@ import {
   typedVersion,
 } from './changes.ts';
 import { play, worldOf } from './compare.ts';
-import { earlierEditionOf, EngineRun } from './engine-run.ts';
+import { EngineRun } from './engine-run.ts';
 
 const ajv = new Ajv({ validateSchema: false });
 
@@ -39,7 +39,7 @@ function harmOf(next, inputSchema, label) {
 /** Returns null if the instance was never migrated. */
 function migratedRun([version, next], [before, after], seed, hasOptional) {
   const random = new Random(seed, 'typed');
-  const world = worldOf(version.flow, seed);
+  const world = worldOf(seed);
   const run = new EngineRun(before, world);
   const turn = run.turn.bind(run);
   const inputSchema = schemaOf(next.contract.input);
@@ -69,14 +69,11 @@ function chosenChange(version, random) {
   return changes.find(({ key, name }) => isRead(key) && /^(rename|move|change)/.test(name)) ?? changes[0];
 }
 
-export function judgeMigration(flow, seed, edition) {
+export function judgeMigration(flow, seed) {
   const random = new Random(seed, 'change');
   const version = typedVersion(flow, random);
   const { next, name, sideName, key } = chosenChange(version, random);
-  const models = [
-    compileVersion(version, earlierEditionOf(edition, seed)).model,
-    compileVersion(next, edition).model,
-  ];
+  const models = [compileVersion(version).model, compileVersion(next).model];
   if (models.includes(null)) return 'refused';
   const runs = [true, false].flatMap(
     (hasOptional, index) => migratedRun([version, next], models, `${seed}.${index}`, hasOptional) ?? [],

@@ -36,7 +36,7 @@ export class Program {
   #scopes;
   #variables;
 
-  /** @param world has the start's payload, and tells which calls a worker has taken and whether conditions are strict */
+  /** @param world has the start's payload, and tells which calls a worker has taken */
   constructor(flow, world) {
     this.#world = world;
     this.#scopes = scopesOf(flow);
@@ -175,9 +175,9 @@ export class Program {
     });
   }
 
-  /** From edition 6 on, a value that cannot be computed fails the instance, and no handler catches that. */
+  /** A value that cannot be computed fails the instance, and no handler catches that. */
   #computed(text, read) {
-    return evaluate(text, read, () => this.#world.isStrict && this.#fail());
+    return evaluate(text, read, () => this.#fail());
   }
 
   #fail() {
@@ -185,10 +185,10 @@ export class Program {
     throw new Jump('failed');
   }
 
-  /** From edition 6 on, a condition that gives null fails the instance, and no handler catches that. */
+  /** A condition that gives null fails the instance, and no handler catches that. */
   #holds(condition, at) {
     const value = this.#value(condition, at);
-    return value === null && this.#world.isStrict ? this.#fail() : value === true;
+    return value === null ? this.#fail() : value === true;
   }
 
   #inputOf(step, at) {

@@ -4,7 +4,7 @@
  */
 import { Random } from '../../../../system/fuzz/random.ts';
 import { play, seenOf, worldOf } from './compare.ts';
-import { compile, earlierEditionOf, EngineRun } from './engine-run.ts';
+import { compile, EngineRun } from './engine-run.ts';
 import { allIn } from './steps.ts';
 
 const RUN_COUNT = 3;
@@ -22,15 +22,15 @@ function earlierVersionOf(flow) {
   return earlier;
 }
 
-export function judgeRepairs(given, seed, edition) {
+export function judgeRepairs(given, seed) {
   // Most flows never undo anything by themselves.
   const steps = given.steps.filter((step) => !('end' in step));
   const pause = { wait: { timer: 'PT1M' }, id: 'beforeUndoing' };
   const flow = { ...given, steps: [...steps, pause, { compensate: 'all', id: 'undoAll' }] };
   const undoIds = undoCallsOf(flow).map(({ id }) => id);
   if (undoIds.length === 0) return 'no undo call';
-  const earlier = compile(earlierVersionOf(flow), earlierEditionOf(edition, seed)).model;
-  const { model } = compile(flow, edition);
+  const earlier = compile(earlierVersionOf(flow)).model;
+  const { model } = compile(flow);
   if (earlier === null || model === null) return 'not accepted';
   const verdicts = Array.from({ length: RUN_COUNT }, (_, index) =>
     judgeRun({ flow, earlier, model, undoIds }, `${seed}.${index}`),
@@ -39,7 +39,7 @@ export function judgeRepairs(given, seed, edition) {
 }
 
 function judgeRun({ flow, earlier, model, undoIds }, seed) {
-  const world = worldOf(flow, seed);
+  const world = worldOf(seed);
   const turns = play(new EngineRun(model, world), world, seed);
   const hasUndo = (text) => undoIds.some((id) => text.includes(`call ${id} `));
   const firstUndoAt = turns.findIndex(({ seen }) => hasUndo(seen));

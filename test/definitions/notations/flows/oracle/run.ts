@@ -10,7 +10,6 @@ const { values, positionals } = parseArgs({
     count: number(1000),
     from: number(0),
     maxShrunk: number(3),
-    edition: { type: 'string' },
   },
 });
 const options = Object.fromEntries(Object.entries(values).map(([name, text]) => [name, Number(text)]));

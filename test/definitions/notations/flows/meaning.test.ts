@@ -1,4 +1,4 @@
-/** Under edition 5 a flow does what the same lines do in a program, also as BPMN and after the way back. */
+/** A flow does what the same lines do in a program, also as BPMN and after the way back. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileBpmn } from '../../../../definitions/package/compile/compile-bpmn.ts';
@@ -8,8 +8,6 @@ import { lintFile } from '../../../../definitions/package/report/file.ts';
 import { Instance } from '../../../engine/core/instance.ts';
 import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './program-steps.ts';
 
-const edition = 5;
-
 function compiled(result) {
   assert.deepEqual(result.findings, []);
   return result.processes[0];
@@ -17,17 +15,13 @@ function compiled(result) {
 
 /** The flow's process, that of its BPMN, and that of the flow which is read back from the BPMN. */
 function forms(source) {
-  const bpmn = file(flowToBpmn(source, edition).text, 'bpmn/p.bpmn');
-  const { flows, findings } = bpmnToFlows(bpmn, { edition });
+  const bpmn = file(flowToBpmn(source).text, 'bpmn/p.bpmn');
+  const { flows, findings } = bpmnToFlows(bpmn);
   assert.deepEqual(
     findings.filter(({ message }) => !/other ids|is not kept/.test(message)),
     [],
   );
-  return [
-    compileFlow(source, { edition }),
-    compileBpmn(bpmn),
-    compileFlow(file(flows[0].text), { edition }),
-  ].map(compiled);
+  return [compileFlow(source), compileBpmn(bpmn), compileFlow(file(flows[0].text))].map(compiled);
 }
 
 /** Answers the newest call first, with its own request, and returns what was logged. */
@@ -163,7 +157,6 @@ describe('each run has its own variables', () => {
     const inner = compiled(
       compileFlow(
         flowFile([oneByOne('x', '[1, 2]', [set({ found: 'x' }), 'end']), log('"never"')], undefined, 'inner'),
-        { edition },
       ),
     );
     const steps = [
@@ -339,42 +332,40 @@ describe('undo steps see', () => {
 });
 
 test('lint has nothing to say of the gateway before a branch that always ends', () => {
-  assert.deepEqual(lintFile(flowFile([{ parallel: [[call(), 'end'], [call()]] }]), [], edition), []);
+  assert.deepEqual(lintFile(flowFile([{ parallel: [[call(), 'end'], [call()]] }])), []);
 });
 
 describe('a conversion that would change the meaning', () => {
-  const findingsOf = (steps, from, to) =>
-    bpmnToFlows(file(flowToBpmn(flowFile(steps), from).text, 'p.bpmn'), { edition: to }).findings.map(
-      ({ severity, message }) => `${severity}: ${message}`,
-    );
-  for (const [name, steps, from, to, expected] of [
-    ['to an earlier edition', [call()], 5, 4, /^error: .*edition: 5/],
-    ['to no package', [call()], 5, undefined, /^warning: .*edition: 5 or later/],
+  /** Returns the BPMN of a flow without the extensions that give it the meaning of a flow. */
+  function plainBpmnOf(steps) {
+    const text = flowToBpmn(flowFile(steps))
+      .text.replaceAll(/<bpmn:terminateEventDefinition>.*?<\/bpmn:terminateEventDefinition>/gs, '')
+      .replaceAll(/<q:(?:noOutput|onMaximum)[^>]*>| scope="run"| snapshot="true"/g, '');
+    return file(text, 'p.bpmn');
+  }
+  const findingsOf = (steps) =>
+    bpmnToFlows(plainBpmnOf(steps)).findings.map(({ severity, message }) => `${severity}: ${message}`);
+  for (const [name, steps, expected] of [
     [
       'of an end that leaves only its block',
       [{ try: [when('a', [{ end: 'early' }]), call()] }, call()],
-      4,
-      5,
+      /^error: "end-early" ends only/,
+    ],
+    [
+      'of an end that leaves only its branch of a race',
+      [{ parallel: { any: [[when('a', [{ end: 'early' }]), call()], [call()]] } }, call()],
       /^error: "end-early" ends only/,
     ],
     [
       'of a loop that gives up silently',
       [{ repeat: { until: '=a', 'at-most': 2 }, steps: [call()] }],
-      4,
-      5,
       /^error: .*AT_MOST/,
     ],
-    [
-      'of runs that share their variables',
-      [each('x', '[1]', [call({}, 'r')])],
-      4,
-      5,
-      /^warning: .*own variables/,
-    ],
-    ['of undo steps', [undone(call(), [call()]), { compensate: 'all' }], 4, 5, /^warning: .*as they were/],
+    ['of runs that share their variables', [each('x', '[1]', [call({}, 'r')])], /^warning: .*own variables/],
+    ['of undo steps', [undone(call(), [call()]), { compensate: 'all' }], /^warning: .*as they were/],
   ] as const)
     test(`is reported: ${name}`, () => {
-      const found = findingsOf(steps, from, to);
+      const found = findingsOf(steps);
       assert.ok(
         found.some((line) => expected.test(line)),
         found.join('\n'),
@@ -382,13 +373,13 @@ describe('a conversion that would change the meaning', () => {
     });
 
   test('does not come of a decision in another file', () => {
-    const { text } = flowToBpmn(flowFile([{ decide: 'Rule' }, each('x', '[1]', [call({}, 'r')])]), edition);
-    assert.equal(bpmnToFlows(file(text, 'p.bpmn'), { edition }).flows.length, 1);
+    const { text } = flowToBpmn(flowFile([{ decide: 'Rule' }, each('x', '[1]', [call({}, 'r')])]));
+    assert.equal(bpmnToFlows(file(text, 'p.bpmn')).flows.length, 1);
   });
 
   test('is avoided where a flow can say it', () => {
-    const bpmn = file(flowToBpmn(flowFile([{ try: [call(), { end: 'inner' }] }]), 4).text, 'p.bpmn');
-    const [{ text }] = bpmnToFlows(bpmn, { edition }).flows;
+    const bpmn = plainBpmnOf([{ try: [call(), { end: 'inner' }] }]);
+    const [{ text }] = bpmnToFlows(bpmn).flows;
     assert.match(text, /merge: true/);
     assert.doesNotMatch(text, /inner/);
   });
