@@ -4,7 +4,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { compileBpmn, type BpmnOptions } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
@@ -26,13 +26,12 @@ type Report = (failure: FuzzFailure) => void;
  */
 export function checkCompile(
   bytes: Uint8Array,
-  options: BpmnOptions,
   isRepeated: boolean,
   watch: CallWatch,
   report: Report,
 ): Compiled {
   const before = Buffer.from(bytes);
-  const compiled = watch.time('compile', () => compileBpmn({ path: FILE, content: bytes }, options));
+  const compiled = watch.time('compile', () => compileBpmn({ path: FILE, content: bytes }));
   const expect = (holds: boolean, check: string, message: string): void => {
     if (!holds) report(new FuzzFailure(check, message));
   };
@@ -44,7 +43,7 @@ export function checkCompile(
   for (const finding of findings) checkFinding(finding, bytes.length, report);
   for (const process of processes) checkModel(process, expect);
   if (processes.length === 0 && !isRepeated) return compiled;
-  const again = compileBpmn({ path: FILE, content: before }, options);
+  const again = compileBpmn({ path: FILE, content: before });
   const hasSameFindings = JSON.stringify(again.findings) === JSON.stringify(compiled.findings);
   expect(hasSameFindings, 'findings differ', 'the same bytes gave other findings the second time');
   const hasSameModels = processes.length === 0 || outline(again.processes) === outline(processes);

@@ -1,5 +1,4 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`child.ts`). */
-import { CURRENT_EDITION, type Edition } from '../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { CallWatch } from './call-watch.ts';
@@ -43,21 +42,14 @@ export function checkInput(
   };
   try {
     const isRepeated = new Random(seed, index, 'repeat').chance(REPEATED_PROBABILITY);
-    const edition = new Random(seed, index, 'edition').pick(EDITIONS);
-    const { processes, findings } = checkCompile(bytes, { edition }, isRepeated, watch, report);
+    const { processes, findings } = checkCompile(bytes, isRepeated, watch, report);
     compiledAt = performance.now();
     codes = [...new Set(findings.map(({ code }) => code))];
     processCount = processes.length;
     if (processCount > 0) {
       const random = new Random(seed, index, 'play');
       const repairs = new Random(seed, index, 'repairs');
-      play = playModels(
-        processes,
-        otherVersion(bytes, edition === 5 ? 6 : edition, watch, repairs),
-        watch,
-        random,
-        repairs,
-      );
+      play = playModels(processes, otherVersion(bytes, watch, repairs), watch, random, repairs);
     }
   } catch (error) {
     report(error);
@@ -75,27 +67,18 @@ export function checkInput(
   };
 }
 
-/** An instance of edition 5 may also be migrated to edition 6. */
-const EDITIONS: readonly Edition[] = [CURRENT_EDITION, CURRENT_EDITION, 5, 6];
-
 /** Of models that instances are migrated to: compiling is most of what an input costs. */
 const OTHER_VERSION_PROBABILITY = 0.5;
 
 /** The processes of the file with a model mutation or two; none when that does not compile. */
-function otherVersion(
-  bytes: Uint8Array,
-  edition: Edition,
-  watch: CallWatch,
-  random: Random,
-): readonly ProcessDefinition[] {
+function otherVersion(bytes: Uint8Array, watch: CallWatch, random: Random): readonly ProcessDefinition[] {
   if (!random.chance(OTHER_VERSION_PROBABILITY)) return [];
   let text = Buffer.from(bytes).toString('utf8');
   for (let left = random.between(1, 2); left > 0; left -= 1) {
     text = random.weighted(modelMutations).apply(text, random, () => text);
   }
   const content = Buffer.from(text);
-  return watch.time('compile', () => compileBpmn({ path: 'bpmn/other.bpmn', content }, { edition }))
-    .processes;
+  return watch.time('compile', () => compileBpmn({ path: 'bpmn/other.bpmn', content })).processes;
 }
 
 /** Of refused files: compiling is most of what an input costs. */

@@ -61,7 +61,7 @@ function checkJudging(
 ): void {
   const judgeId = check === 'throws' ? id : `judge-${id}`;
   const results = effects.flatMap(({ result }) => result ?? []);
-  const isStrict = plan.isStrict || check === 'input';
+  const isStrict = !plan.isLenient || check === 'input';
   const stoppedCount = isStrict ? results.filter(({ risk }) => risk === undefined).length : 0;
   const mostPassing = results.length - (repairs.has('repair') ? 0 : stoppedCount);
   demand(

@@ -4,7 +4,7 @@ import { hasFewerRuns } from '../../../support/enough-runs.ts';
 import { Random } from '../random.ts';
 import { sagaPlan, tidyStory } from './cancelled-sagas.ts';
 import { coreStage } from './core-world.ts';
-import { withEdition6 } from './plan.ts';
+import { withChoices } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
@@ -17,7 +17,7 @@ test(
     const simulation = new Simulation(coreStage);
     for (let index = 0; index < PLAN_COUNT; index += 1) {
       const random = new Random(SEED, index, 'saga');
-      const plan = { ...withEdition6(sagaPlan(random), random), isTidy: true };
+      const plan = { ...withChoices(sagaPlan(random), random), isTidy: true };
       const stories = Array.from({ length: 10 }, () => tidyStory(plan, random));
       const finding = await simulation.replayAll(plan, stories);
       if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));

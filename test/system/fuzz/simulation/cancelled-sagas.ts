@@ -39,7 +39,7 @@ export function sagaPlan(random: Random): Plan {
   const work = (depth: number): PlanStep =>
     makers[depth === 0 ? 'call' : random.pick(['child', ...Object.keys(makers)])](depth - 1);
   const steps = [guard([work(3), work(random.below(2)), make('user')]), make('user')];
-  return { notation, edition: 5, isWide: true, hasStableKeys: true, steps, jobs: [] };
+  return { notation, isWide: true, isWidest: true, steps, jobs: [] };
 }
 
 /** Does some of the work, perhaps migrates the instance or lets it time out, and mostly cancels it. No worker fails. */

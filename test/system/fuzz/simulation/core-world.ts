@@ -18,7 +18,7 @@ import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks } from './core-tasks.ts';
-import { newestPlan, type Plan } from './plan.ts';
+import { widestPlan, type Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, Request, View, World } from './world.ts';
@@ -33,7 +33,7 @@ const making = { outboxRowOf: outboxRows(settings, services), services, ceilings
 /** Compiling costs as much as many stories, so each plan gets many. */
 export const coreStage: Stage = {
   worldsFor,
-  planOf: newestPlan,
+  planOf: widestPlan,
   storiesPerPlan: 12,
   maxShrinkingRuns: 2_000,
 };
@@ -109,7 +109,7 @@ class CoreWorld implements World {
   }
 
   async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
-    this.#settle(channel);
+    this.#settle();
     return this.#tasks.lock(channel, lockMs, workerId, this.#snapshot.status === 'failed');
   }
 
@@ -255,10 +255,9 @@ class CoreWorld implements World {
     return isAccepted;
   }
 
-  /** Ends expired locks and fires due timers. The lock of a task without options is noticed only by a fetch of its channel. */
-  #settle(fetched?: string): void {
-    for (const { id, terms, channel } of this.#tasks.expired())
-      if (terms !== null || channel === fetched) this.#carryOut(this.#tasks.decide(id, { kind: 'lockLost' }));
+  /** Ends expired locks and fires due timers. */
+  #settle(): void {
+    for (const { id } of this.#tasks.expired()) this.#carryOut(this.#tasks.decide(id, { kind: 'lockLost' }));
     const held = new Set<number>();
     for (;;) {
       const due = [...this.#timers].filter(([id, atMs]) => atMs <= this.nowMs && !held.has(id));

@@ -8,6 +8,7 @@ import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
 import {
   BLOCKED_INSTANCE,
+  DEADLY_TASKS,
   PASSED_SECRET,
   REMOTE_CALL,
   REPEATED_CALL,
@@ -16,6 +17,7 @@ import {
   SITUATION_PLANS,
   TASK_FOR_NOBODY,
 } from './situations.ts';
+import { Story } from './story.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = hasFewerRuns ? 45 : 180;
@@ -77,6 +79,15 @@ for (const [name, { plan, stories }] of Object.entries({
     assert.equal(finding && storyText(finding), null);
   });
 
+for (const [name, { plan, events, workerCount }] of Object.entries(DEADLY_TASKS))
+  test(`a task that kills every worker ends with a person ${name}`, async () => {
+    const story = new Story(plan, coreStage.worldsFor(plan)());
+    await story.play(events);
+    const countOf = (verb) => story.events.filter((event) => event.startsWith(verb)).length;
+    // An operator can retry only a task that is out of attempts.
+    assert.deepEqual([countOf('die'), countOf('retry')], [workerCount, 1]);
+  });
+
 test('a world that forgets a result breaks rule 1, and its story shrinks to that one call', async () => {
   const worldsFor = (plan) => {
     const makeWorld = coreStage.worldsFor(plan);
@@ -90,7 +101,7 @@ test('a world that forgets a result breaks rule 1, and its story shrinks to that
   const call = (id) => ({ id, kind: 'call', blocks: [] });
   const steps = [{ id: 'parallel1', kind: 'parallel', blocks: [[call('call2')], [call('call3')]] }];
   const events = ['fetch call2', 'pass 25', 'fail call2'];
-  const found = await simulation.replay({ plan: { notation: 'flow', edition: 5, steps, jobs: [] }, events });
+  const found = await simulation.replay({ plan: { notation: 'flow', steps, jobs: [] }, events });
   const { failure, plan, events: left } = await simulation.shrink(found);
   assert.deepEqual([failure.signature, plan.steps, left], ['rule 1: call', [call('call2')], []]);
 });

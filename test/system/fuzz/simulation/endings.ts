@@ -22,7 +22,7 @@ export interface Ending {
 const complete = { kind: 'complete' };
 const failed = { kind: 'failure', outcome: 'failed' };
 const isWide = (_step, plan: Plan) => plan.isWide;
-const isNewest = (_step, plan: Plan) => plan.hasStableKeys;
+const isWidest = (_step, plan: Plan) => plan.isWidest;
 const hasSchema = (step) => step?.hasSchema;
 
 export const ENDINGS = {
@@ -35,8 +35,8 @@ export const ENDINGS = {
   'hang-up': { weight: 1, works: true, report: { kind: 'failure', doubt: 'unanswered' }, suits: isWide },
   'give-up': { weight: 2, report: { ...failed, isFinal: true }, suits: isWide },
   unlock: { weight: 1, report: { kind: 'unlock' } },
-  'break-off': { weight: 1, report: { kind: 'unlock', isTransferBroken: true }, suits: isNewest },
-  'put-back': { weight: 1, report: { kind: 'unlock', delayMs: ASKED_DELAY_MS }, suits: isNewest },
+  'break-off': { weight: 1, report: { kind: 'unlock', isTransferBroken: true }, suits: isWidest },
+  'put-back': { weight: 1, report: { kind: 'unlock', delayMs: ASKED_DELAY_MS }, suits: isWidest },
   die: { weight: 2, works: true },
   omit: {
     weight: 15,

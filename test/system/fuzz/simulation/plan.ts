@@ -90,17 +90,16 @@ export interface PlanJob {
 
 export interface Plan {
   readonly notation: Notation;
-  readonly edition: number | null;
   readonly steps: readonly PlanStep[];
   readonly jobs: readonly PlanJob[];
   /** A wide plan may use more keys. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
   readonly isWide?: boolean;
-  /** The package has strict conditions, by their key or by its edition. */
-  readonly isStrict?: boolean;
-  /** The package has `stable-keys`, and an operator may block its instance, or cancel it with compensation. */
-  readonly hasStableKeys?: boolean;
-  /** Only the second version has the plan's edition. The first has edition 5, with keys for its conditions and lost locks. */
-  readonly movesFrom5?: boolean;
+  /** An operator may also block the instance or cancel it with compensation, and a worker may unlock a task in every way. */
+  readonly isWidest?: boolean;
+  /** The package has `strict-conditions: false`. */
+  readonly isLenient?: boolean;
+  /** The package has `stable-keys: false`. */
+  readonly hasNumberedKeys?: boolean;
   /** In the plan's stories, no worker fails (cancelled-sagas.ts). */
   readonly isTidy?: boolean;
   /** The story is played again: without the second tenant, or by HTTP (twin-rules.ts). */
@@ -123,7 +122,6 @@ const JOB_OPTIONS: readonly (TaskOptions | undefined)[] = [
   { retry: RETRY, effect: 'once' },
 ];
 const CALL_OPTIONS = [undefined, undefined, ...JOB_OPTIONS, { retry: RETRY, 'on-terminal': 'suspend' }];
-/** The first are the options of a new project. */
 export const WIDE_OPTIONS: readonly TaskOptions[] = [
   { retry: { attempts: 3, delay: 'PT20S' }, 'lost-lock': 'spends' },
   { retry: RETRY, 'bad-result': 'terminal' },
@@ -134,7 +132,6 @@ export const WIDE_OPTIONS: readonly TaskOptions[] = [
 
 function randomPlan(random: Random): Plan {
   const notation = random.pick(NOTATIONS);
-  const edition = random.pick([null, 3, 4, 5, 5, 5]);
   const maker = new StepMaker(random, notation);
   const place = { depth: 0, isInChild: false };
   const steps = random.chance(0.6) ? [maker.saga(place), ...maker.steps(place, 0)] : maker.steps(place, 1);
@@ -143,26 +140,26 @@ function randomPlan(random: Random): Plan {
     options: random.pick(JOB_OPTIONS),
     attempts: random.pick([undefined, undefined, 2]),
   }));
-  return { notation, edition, steps, jobs };
+  return { notation, steps, jobs };
 }
 
 /** A third of these plans are sagas that are sure to be undone, because few random ones get so far. */
 export function widePlan(random: Random): Plan {
   const plan = random.chance(1 / 3) ? failingSaga(random) : randomPlan(random);
-  const isProgram = plan.notation === 'flow' && isOfEdition5(plan);
+  const isFlow = plan.notation === 'flow';
   const widen = (step: PlanStep, isInLoop: boolean): PlanStep => ({
     ...step,
     blocks: step.blocks.map((block) => block.map((inner) => widen(inner, isInLoop || step.kind === 'each'))),
     ...(step.kind === 'each' && !isInLoop && { runs: random.between(2, 5) }),
-    ...(step.kind === 'call' && widerCall(random, step, isProgram)),
-    ...(isProgram && step.kind === 'child' && random.chance(0.8) && { hasInputs: true }),
+    ...(step.kind === 'call' && widerCall(random, step, isFlow)),
+    ...(isFlow && step.kind === 'child' && random.chance(0.8) && { hasInputs: true }),
   });
   const steps = plan.steps.map((step) => widen(step, false));
-  return { ...plan, steps, isWide: true, ...(isProgram && random.chance(0.7) && { isStrict: true }) };
+  return { ...plan, steps, isWide: true };
 }
 
-/** Only today's build can run these plans. */
-export function newestPlan(random: Random): Plan {
+/** Only the core's world has the services and the blocks that half of these plans need. */
+export function widestPlan(random: Random): Plan {
   const plan = widePlan(random);
   if (!random.chance(0.5)) return plan;
   const widen = (step: PlanStep, hasParcel: boolean): PlanStep => {
@@ -175,32 +172,36 @@ export function newestPlan(random: Random): Plan {
       ...(isPlainCall && hasReplies(plan) && random.chance(0.4) && { isRemote: true }),
     };
   };
-  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), hasStableKeys: true };
+  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), isWidest: true };
 }
 
-/** Most plans of edition 5 get edition 6, from the start or by their migration. The files of other engines stay on 5. */
-export function withEdition6(plan: Plan, random: Random): Plan {
-  if (plan.edition !== 5 || plan.notation.startsWith('camunda') || !random.chance(2 / 3)) return plan;
-  const moved = { ...plan, edition: 6, isStrict: true };
-  if (plan.isWide && random.chance(0.4)) return { ...moved, movesFrom5: true };
+/** Some packages turn strict conditions or stable keys off, and some flows have tasks for nobody. Portable plans stay as they are. */
+export function withChoices(plan: Plan, random: Random): Plan {
+  if (plan.isPortable) return plan;
+  const chosen = {
+    ...plan,
+    ...(hasReplies(plan) && random.chance(0.2) && { isLenient: true }),
+    ...(random.chance(0.2) && { hasNumberedKeys: true }),
+  };
   const withEmptyTasks = (step: PlanStep): PlanStep => ({
     ...step,
     blocks: step.blocks.map((block) => block.map(withEmptyTasks)),
     ...(step.kind === 'user' && random.chance(0.5) && { isForNobody: true }),
   });
-  return plan.notation === 'flow' ? { ...moved, steps: plan.steps.map(withEmptyTasks) } : moved;
+  const hasEmptyTasks = plan.notation === 'flow' && random.chance(0.5);
+  return hasEmptyTasks ? { ...chosen, steps: plan.steps.map(withEmptyTasks) } : chosen;
 }
 
-function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {
+function widerCall(random: Random, step: PlanStep, isFlow: boolean): Partial<PlanStep> {
   const options = random.chance(0.3) ? random.pick(WIDE_OPTIONS) : step.options;
   return {
     ...(options && { options }),
     ...(options && ('bad-result' in options || random.chance(0.2)) && { hasSchema: true }),
-    ...(isProgram && step.undoes && { passesResult: true }),
-    ...(isProgram && step.hasTimeout && options === undefined && { maxAttempts: 2 }),
-    ...(isProgram && random.chance(0.5) && { check: random.pick(['throws', 'throws', 'choice', 'input']) }),
-    ...(isProgram && random.chance(options?.effect === 'once' ? 0.4 : 0.1) && { attempts: 2 }),
-    ...(isProgram &&
+    ...(isFlow && step.undoes && { passesResult: true }),
+    ...(isFlow && step.hasTimeout && options === undefined && { maxAttempts: 2 }),
+    ...(isFlow && random.chance(0.5) && { check: random.pick(['throws', 'throws', 'choice', 'input']) }),
+    ...(isFlow && random.chance(options?.effect === 'once' ? 0.4 : 0.1) && { attempts: 2 }),
+    ...(isFlow &&
       step.undoes &&
       random.chance(0.2) && { undoneAs: random.pick(['try', 'flow']), attempts: undefined }),
   };
@@ -208,7 +209,7 @@ function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<
 
 function failingSaga(random: Random): Plan {
   const notation = random.pick(['flow', 'flow', 'flow', 'bpmn']);
-  return { notation, edition: 5, steps: [new StepMaker(random, notation).failingSaga()], jobs: [] };
+  return { notation, steps: [new StepMaker(random, notation).failingSaga()], jobs: [] };
 }
 
 class StepMaker {
@@ -356,9 +357,6 @@ export const hasService = ({ hasCircuit, hasLimit }: Partial<PlanStep>): boolean
   hasCircuit === true || hasLimit === true;
 export const takesMessage = ({ kind, event }: PlanStep): boolean => kind === 'ask' || event === 'message';
 
-export const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
-export const isOfEdition6 = ({ edition }: Plan): boolean => (edition ?? 0) >= 6;
-
 /** Whether the step can run more than once in an instance. */
 export function repeats({ step, around }: PlacedStep): boolean {
   return (
@@ -416,10 +414,8 @@ function smallerSteps(step: PlanStep): PlanStep[] {
 /** Writes the plan as an indented outline. */
 export function planLines({
   notation,
-  edition,
-  isStrict,
-  hasStableKeys,
-  movesFrom5,
+  isLenient,
+  hasNumberedKeys,
   twin,
   isPortable,
   request,
@@ -428,7 +424,7 @@ export function planLines({
 }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
-    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasStableKeys ? ', stable keys' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
+    `${notation}${isLenient ? ', lenient' : ''}${hasNumberedKeys ? ', numbered keys' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
     ...(request ? [`  request ${JSON.stringify(request)}`] : []),
     ...stepLines(steps, '  '),
     ...jobLines,

@@ -22,7 +22,7 @@ const KILL_SIGNAL = process.env['NODE_V8_COVERAGE'] ? 'SIGTERM' : 'SIGKILL';
 const CALLS_BETWEEN_KILLS = 1_000;
 /** An instance of this package makes its replica look for due timers at once. */
 const ALARM = {
-  'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }\nedition: 5',
+  'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }',
   'flows/alarm.yaml': 'steps: [{ wait: { timer: PT0.001S } }]',
 };
 
@@ -35,7 +35,7 @@ const READ_DUE = `
 SELECT EXISTS (SELECT FROM timer WHERE instance_id = $1 AND NOT held AND due_at <= now()) AS "hasTimer",
   EXISTS (SELECT FROM signal_delivery WHERE NOT held) OR EXISTS (
     SELECT FROM external_task
-    WHERE lock_owner IS NOT NULL AND visible_at <= now() AND policy -> 'contract' IS NOT NULL
+    WHERE lock_owner IS NOT NULL AND visible_at <= now()
   ) AS "hasOther"`;
 
 export class ReplicaStage implements Stage {
@@ -92,7 +92,7 @@ export class ReplicaStage implements Stage {
     return () => {
       const module = `story-${++this.#count}`;
       const deploy = (version: string) =>
-        this.#deploy(packageOf(plan, module, version, { hasNotices: plan.edition === 6 }));
+        this.#deploy(packageOf(plan, module, version, { hasNotices: true }));
       return new ProcessWorld(this, plan, module, deploy);
     };
   }

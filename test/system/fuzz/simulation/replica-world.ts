@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Worker } from '../../../../worker/index.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { demand } from '../fuzz-failure.ts';
-import { isOfEdition6, type Plan } from './plan.ts';
+import type { Plan } from './plan.ts';
 import { quoteInError } from './secrets.ts';
 import { checkStoredRows } from './stored-rows.ts';
 import { elementsFor } from './versions.ts';
@@ -64,16 +64,10 @@ export class ReplicaWorld implements World {
   }
 
   async #sendChanged({ channel, key, body }: Message): Promise<void> {
-    // A start goes to the active version, which has edition 6 once the plan's second version is deployed.
-    const hasMoved = channel === 'begin' && this.#deploymentIds.at(-1) !== this.#deploymentIds[0];
-    const isRefused = isOfEdition6(this.#plan) && (!this.#plan.movesFrom5 || hasMoved);
-    // On any other channel, a duplicate might be held for a reply that the story has yet to bring about.
-    if (!isRefused && channel !== 'begin') return;
     const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
     const answer = await this.#post(path, { ...body, amount: 999 }, { 'idempotency-key': key });
-    const { code } = isRefused ? answer.body : (answer.body.warnings?.[0] ?? {});
     demand(
-      code === 'SUTRA.INBOUND.KEY_REUSED',
+      answer.body.code === 'SUTRA.INBOUND.KEY_REUSED',
       'rule 3: a key with other content',
       JSON.stringify(answer.body),
     );
@@ -86,12 +80,12 @@ export class ReplicaWorld implements World {
       module: this.#module,
     });
     const retry = attempts && { retry: { attempts } };
-    const add = async (fields = {}): Promise<void> => {
+    const add = async (fields: object): Promise<void> => {
       const body = { channel, input: {}, ...retry, ...fields };
       const job = await this.#post(`/sutra/runs/${run.body.id}/steps`, body);
       assert.ok(job.status < 300, JSON.stringify(job.body));
     };
-    await (isOfEdition6(this.#plan) && !this.#plan.movesFrom5 ? this.#addByKey(channel, add) : add());
+    await this.#addByKey(channel, add);
     this.#runIds.push(run.body.id);
   }
 

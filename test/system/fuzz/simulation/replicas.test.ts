@@ -14,9 +14,7 @@ const SCRIPTS = {
   'a result with a secret comes after its task is withdrawn': {
     plan: {
       notation: 'flow',
-      edition: 4,
       isWide: true,
-      hasCards: true,
       jobs: [],
       steps: [
         step('call1', [], {

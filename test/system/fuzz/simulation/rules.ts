@@ -5,7 +5,7 @@
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { count, isBlocked, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
-import { hasReplies, isOfEdition5, repeats, takesMessage, type PlacedStep, type Plan } from './plan.ts';
+import { hasReplies, repeats, type PlacedStep } from './plan.ts';
 import { checkUndoing } from './undo-rules.ts';
 import type { View } from './world.ts';
 
@@ -13,7 +13,7 @@ import type { View } from './world.ts';
 const APPLIED = [['completed', 'variablesSet'], ['signalReceived']];
 
 /** Rule 6. Call it when all work is done that needs no operator. */
-export function checkAtRest({ plan, steps }: Ledger, view: View): void {
+export function checkAtRest({ steps }: Ledger, view: View): void {
   const { status, incidents, tokens, waits, tasks } = view;
   const isNamed = tokens.some(({ elementId }) => hasWarning(view, 'joinStuck', elementId));
   if (tokens.length > 0 && incidents.length === 0 && !isNamed) {
@@ -23,7 +23,7 @@ export function checkAtRest({ plan, steps }: Ledger, view: View): void {
   const open = tasks.find(({ state }) => state === 'open');
   if (open !== undefined && status !== 'failed')
     throw new FuzzFailure('rule 6: stuck task', `a task of ${open.channel} is never handed out`);
-  if (!isOfEdition5(plan) || isBlocked(view) || waits.some(({ isSuspended }) => isSuspended)) return;
+  if (isBlocked(view) || waits.some(({ isSuspended }) => isSuspended)) return;
   for (const { elementId } of tokens.filter(({ state }) => state === 'failed')) {
     const guard = steps
       .get(elementId)
@@ -71,15 +71,12 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
 }
 
 /** Rule 2. A path that took one message cannot have taken another that came in on a branch beside it. */
-export function checkReplies({ plan, messages, steps }: Ledger, view: View): void {
+export function checkReplies({ messages, steps }: Ledger, view: View): void {
   const repliedCounts = new Map<string, number>();
   for (const { channel, answers } of messages) {
     const from = answers.find(({ reply }) => reply !== undefined)?.reply.from;
     if (from === undefined) continue;
-    if (
-      runsBeside(steps.get(channel), steps.get(from)) &&
-      !answersLoser(plan, view, steps.get(from), steps.get(channel))
-    )
+    if (runsBeside(steps.get(channel), steps.get(from)))
       throw new FuzzFailure('rule 2: another branch', `the sender of ${channel} got the reply for ${from}`);
     const { step, around } = steps.get(from);
     const isInner =
@@ -88,7 +85,7 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
     const hasFurtherReply = [...steps.values()].some(
       (each) => each.step.kind === 'tell' && each.around.some((outer) => outer.step === step),
     );
-    if (isInner && !hasFurtherReply && !hasWarning(view, 'replyShared', `reply-${from}`))
+    if (isInner && !hasFurtherReply)
       throw new FuzzFailure('rule 2: inner request', `the sender of ${channel} got the reply for ${from}`);
     if (from === channel) repliedCounts.set(from, (repliedCounts.get(from) ?? 0) + 1);
   }
@@ -101,24 +98,6 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
 
 const hasWarning = ({ warnings = [] }: View, event: string, elementId: string): boolean =>
   warnings.some((each) => each.event === event && each.elementId === elementId);
-
-/** Rule 2 below edition 5: the reply's branch has taken no message, and has ended the sender's branch by a race or an error. */
-function answersLoser(plan: Plan, view: View, replier: PlacedStep, asked: PlacedStep): boolean {
-  const { step: race, block } = replier.around.at(-1) ?? {};
-  if (isOfEdition5(plan) || replier.step.kind !== 'tell' || race === undefined) return false;
-  const branch = race.blocks[block];
-  const last = branch.at(-1);
-  const hasWon =
-    last.kind === 'throw'
-      ? count(view, ['entered'], last.id) > 0
-      : race.kind === 'race' &&
-        count(view, ['completed'], last === replier.step ? `reply-${last.id}` : last.id) > 0;
-  return (
-    !branch.some(takesMessage) &&
-    hasWon &&
-    asked.around.some((each) => each.step === race && each.block !== block)
-  );
-}
 
 function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
   // The handler of a message begins with its guard, and the reply stands at the handler's end.
@@ -138,21 +117,7 @@ function runsBeside(asked: PlacedStep, replier: PlacedStep): boolean {
 function checkLostReplies({ plan, messages, steps }: Ledger, view: View): void {
   if (!hasReplies(plan) || view.history.some(({ event }) => event === 'failed' || event === 'suspended'))
     return;
-  const endOf = (id: string) =>
-    view.history.findIndex(({ event, elementId }) => event === 'completed' && elementId === id);
   for (const [id, placed] of steps) {
-    if (placed.step.kind === 'tell' && !repeats(placed)) {
-      const isLoser = ({ channel }) =>
-        steps.get(channel)?.step.kind === 'ask' &&
-        !steps.get(channel).step.isUnawaited &&
-        answersLoser(plan, view, placed, steps.get(channel));
-      const isHeard = messages.some(({ answers }) => answers.some(({ reply }) => reply?.from === id));
-      const unanswered = messages.filter((each) => isLoser(each) && !each.answers.some(({ reply }) => reply));
-      const hasWaited = ({ channel }) =>
-        !repeats(steps.get(channel)) && endOf(channel) >= 0 && endOf(channel) < endOf(`reply-${id}`);
-      if (!isHeard && unanswered.some(hasWaited))
-        throw new FuzzFailure('rule 2: lost reply', `the reply of ${id} did not reach the sender that lost`);
-    }
     if (placed.step.kind === 'tell' || placed.step.isUnawaited) continue;
     const replied = messages.filter(
       ({ channel, answers }) => channel === id && answers.some(({ reply }) => reply),

@@ -2,7 +2,7 @@
  * Rule 7: nobody who only reads sees a sensitive value. Each flow and each run of a loop gets one, and passes it to its calls. The
  * workers quote it in all that they report, and the flow clears it at its end.
  *
- * In edition 6 calls also get a value that is computed from it, and one that it chooses. The first call of a flow or a run gets a transient secret, and
+ * Calls also get a value that is computed from it, and one that it chooses. The first call of a flow or a run gets a transient secret, and
  * the later calls get its answer, from which the worker takes that secret.
  *
  * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
@@ -10,7 +10,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { FuzzFailure } from '../fuzz-failure.ts';
-import { isOfEdition6, type Plan } from './plan.ts';
+import type { Plan } from './plan.ts';
 import { ADDED_STEP } from './versions.ts';
 import type { Attempt, World } from './world.ts';
 
@@ -27,16 +27,12 @@ const ORDINARY = {
   other: 'unlike any secret',
 };
 
-/** Release 0.6.0 hides too much around a card, so the generated plans that are compared with it have none. */
-export const withCards = (plan: Plan) => ({ ...plan, hasCards: true });
-
-/** Adds the sensitive variables to a flow's file. Below edition 5, the runs of a loop would share theirs. */
+/** Adds the sensitive variables to a flow's file. */
 export function withSecrets(plan, id: string, flow) {
-  if ((plan.edition ?? 0) < 5) return flow;
   const variables = { ...flow.variables, secret: { sensitive: true } };
   const cardBeside = (name: string) => {
     // A called flow that does not clear its card would return it.
-    if (!plan.hasCards || (name === 'secret' && (id === 'main' || !canEnd(flow.steps)))) return {};
+    if (name === 'secret' && (id === 'main' || !canEnd(flow.steps))) return {};
     variables[`card_${name}`] = variables[name];
     return {
       [`card_${name}`]: `=${JSON.stringify(CARD)}`,
@@ -47,10 +43,9 @@ export function withSecrets(plan, id: string, flow) {
     set: { [name]: `=${value}`, ...cardBeside(name) },
     id: `hide-${name}`,
   });
-  const isStrict = isOfEdition6(plan) && !plan.movesFrom5;
   const withTransient = (steps, name: string) => {
     const at = steps.findIndex((step) => 'call' in step);
-    if (!isStrict || at === -1) return steps;
+    if (at === -1) return steps;
     const [once, call] = [`once_${name}`, steps[at]];
     variables[once] = { sensitive: true, transient: true, shared: true };
     return [
@@ -76,10 +71,8 @@ export function withSecrets(plan, id: string, flow) {
     const secrets = {
       told: `=${name}`,
       ...(`card_${name}` in variables && { word: `=card_${name}.word` }),
-      ...(isStrict && {
-        changed: `=if ${name} = null then null else replace(${name}, "HUSH-", "${MUM}")`,
-        chosen: `=if ${name} = "" then "loudly" else "${CHOSEN}"`,
-      }),
+      changed: `=if ${name} = null then null else replace(${name}, "HUSH-", "${MUM}")`,
+      chosen: `=if ${name} = "" then "loudly" else "${CHOSEN}"`,
     };
     return 'call' in node && 'input' in node ? withInput(copy, secrets) : copy;
   };
@@ -88,7 +81,7 @@ export function withSecrets(plan, id: string, flow) {
   steps.splice(steps[0]?.start === undefined ? 0 : 1, 0, first);
   const cleared = Object.fromEntries(Object.keys(first.set).map((name) => [name, '=null']));
   if (canEnd(steps)) steps.push({ set: cleared, id: 'clear-secret' });
-  if (plan.hasCards && id === 'main') {
+  if (id === 'main') {
     // Each version has another name for this secret, so every migration renames it.
     const renamed = plan.steps.at(-1)?.id === ADDED_STEP.id ? 'newName' : 'oldName';
     variables[renamed] = { sensitive: true };
@@ -133,16 +126,14 @@ export function quoteInError(attempt: Attempt): string {
   );
 }
 
-const hasSecrets = ({ notation, edition }: Plan): boolean => notation === 'flow' && (edition ?? 0) >= 5;
-
 export async function checkSecrets(plan: Plan, world: World): Promise<void> {
-  if (!hasSecrets(plan)) return;
+  if (plan.notation !== 'flow') return;
   const views = await world.readAll();
   for (const [place, shown] of Object.entries(views)) {
     const found = JSON.stringify(shown).match(SECRETS);
     if (found !== null) throw new FuzzFailure(`rule 7: ${place}`, `a reader sees ${found[0]}`);
   }
-  if (plan.hasCards) checkOrdinaryData(views.instance);
+  checkOrdinaryData(views.instance);
 }
 
 function checkOrdinaryData({ variables: { ordinary }, scopes }): void {
@@ -159,8 +150,6 @@ const call = (id: string) => ({ id, kind: 'call', blocks: [] });
 export const QUOTING_STORY = {
   plan: {
     notation: 'flow',
-    edition: 5,
-    hasCards: true,
     jobs: [],
     steps: [
       { id: 'each1', kind: 'each', blocks: [[call('call2')]] },

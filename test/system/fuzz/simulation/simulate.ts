@@ -2,9 +2,8 @@
 import { shorten } from '../../../../server/testing/shorten.ts';
 import { failureOf, type Failure } from '../fuzz-failure.ts';
 import { Random } from '../random.ts';
-import { planLines, smallerPlans, widePlan, withEdition6, type Plan } from './plan.ts';
+import { planLines, smallerPlans, widePlan, withChoices, type Plan } from './plan.ts';
 import { withRequest } from './requests.ts';
-import { withCards } from './secrets.ts';
 import { Story } from './story.ts';
 import type { World } from './world.ts';
 
@@ -40,8 +39,8 @@ export class Simulation {
   /** Plays the stories of the plan that seed and index decide, up to the first one that breaks a rule. */
   async run(seed: number, index: number): Promise<Finding | null> {
     const drawn = (this.#stage.planOf ?? widePlan)(new Random(seed, index, 'plan'));
-    const edited = withCards(withEdition6(drawn, new Random(seed, index, 'edition')));
-    const plan = withRequest(edited, new Random(seed, index, 'request'));
+    const chosen = withChoices(drawn, new Random(seed, index, 'choices'));
+    const plan = withRequest(chosen, new Random(seed, index, 'request'));
     const makeWorld = await this.#stage.worldsFor(plan);
     this.counts[makeWorld === null ? 'refusedPlans' : 'plans'] += 1;
     for (let number = 0; makeWorld !== null && number < this.#stage.storiesPerPlan; number += 1) {

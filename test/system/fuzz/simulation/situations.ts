@@ -1,7 +1,8 @@
 /** Random stories seldom combine a rare option with a rare ending at the right moment. These scripts have every such combination. */
 import { ENDINGS } from './endings.ts';
 import { WIDE_OPTIONS, type Plan, type PlanStep } from './plan.ts';
-import { step } from './tours.ts';
+import { MAX_LOST_LOCKS } from './task-accounts.ts';
+import { deaths, step } from './tours.ts';
 
 const INTERRUPT = 'fetch call2; decline call2';
 const FAIL_INSTANCE = 'fetch call2; complete call2';
@@ -29,20 +30,45 @@ function planWith(settings: Partial<PlanStep>): Plan {
   const branches = [[step('call1', [], { ...payment, ...settings })], [step('call2'), step('broken3')]];
   const saga = step('guard5', [[step('parallel4', branches)], []], { event: 'error', undoes: true });
   const steps = [step('guard6', [[saga], []], { event: 'timer', undoes: true })];
-  return { notation: 'flow', edition: 6, isWide: true, isStrict: true, hasStableKeys: true, steps, jobs: [] };
+  return { notation: 'flow', isWide: true, isWidest: true, steps, jobs: [] };
 }
 
-/** Every other plan has edition 5, where a lost lock is free unless its options say otherwise. */
+const PAID_ONCE = { options: { effect: 'once' }, attempts: 2 } as const;
+
+/** A lost lock is free, unless the options say otherwise. */
 export const SITUATION_PLANS = [
   {},
-  { options: { effect: 'once' }, attempts: 2 },
+  { options: { 'lost-lock': 'spends' } },
+  PAID_ONCE,
   ...WIDE_OPTIONS.map((options, index) => ({ options, undoneAs: ['flow', 'try'][index] })),
-].map((settings, index) => ({ ...planWith(settings), edition: index % 2 === 0 ? 6 : 5 }));
+].map(planWith);
 
 const withEachEnding = (events: string): string[][] =>
   Object.keys(ENDINGS).map((verb) => events.replaceAll('END', `${verb} call1`).split('; '));
 
 export const SITUATION_EVENTS = Object.values(SITUATIONS).flatMap(withEachEnding);
+
+function deadlyTask(channel: string, parts: Partial<Plan>, workerCount: number) {
+  const events = `${deaths(channel, workerCount + 1)}; retry ${channel}`.split('; ');
+  return { plan: { notation: 'flow', steps: [], jobs: [], ...parts }, events, workerCount };
+}
+
+/** One worker more than the limit allows asks for the task. */
+export const DEADLY_TASKS = {
+  'by default': deadlyTask('call1', { steps: [step('call1')] }, MAX_LOST_LOCKS),
+  'in Camunda 7': deadlyTask('call1', { notation: 'camunda7', steps: [step('call1')] }, MAX_LOST_LOCKS),
+  'with lost-lock: spends': deadlyTask(
+    'call1',
+    { steps: [step('call1', [], { options: { 'lost-lock': 'spends' } })] },
+    3,
+  ),
+  'as a job': deadlyTask('job', { jobs: [{ id: 'job' }] }, 5),
+  'as a job with lost-lock: free': deadlyTask(
+    'job',
+    { jobs: [{ id: 'job', options: { 'lost-lock': 'free' } }] },
+    MAX_LOST_LOCKS,
+  ),
+};
 
 export const REPEATED_CALL = {
   plan: planWith({ hasTimeout: true, maxAttempts: 2 }),
@@ -52,14 +78,13 @@ export const REPEATED_CALL = {
 export const PASSED_SECRET = {
   plan: {
     ...planWith({}),
-    hasCards: true,
     steps: [step('call1'), step('call2'), step('call3')],
   },
   stories: withEachEnding('fetch call1; END; fetch call2; fail call2; migrate'),
 };
 
 export const BLOCKED_INSTANCE = {
-  plan: SITUATION_PLANS[1],
+  plan: planWith(PAID_ONCE),
   stories: withEachEnding(`fetch call1; ${FAIL_INSTANCE}; block; END; repair; cancel-undoing; pass 330`),
 };
 

@@ -200,8 +200,8 @@ export class Story {
       })),
       { weight: hasWork ? 15 : 0, event: 'work' },
       { weight: 2, event: 'migrate' },
-      { weight: this.#plan.hasStableKeys && this.ledger.effects.size > 0 ? 2 : 0, event: 'cancel-undoing' },
-      { weight: this.#plan.hasStableKeys && this.ledger.effects.size > 0 ? 0.5 : 0, event: 'block' },
+      { weight: this.#plan.isWidest && this.ledger.effects.size > 0 ? 2 : 0, event: 'cancel-undoing' },
+      { weight: this.#plan.isWidest && this.ledger.effects.size > 0 ? 0.5 : 0, event: 'block' },
     ];
   }
 

@@ -1,11 +1,16 @@
 /** Rule 4: the attempts, delays, keys and locks of tasks. Each method throws a `FuzzFailure` if what it notes breaks the rule. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { loadSettings } from '../../../../config/load.ts';
 import { demand } from '../fuzz-failure.ts';
-import { isOfEdition5, isOfEdition6, KEY_LIFETIME_MS, type PlacedStep, type Plan } from './plan.ts';
+import { KEY_LIFETIME_MS, type PlacedStep, type Plan } from './plan.ts';
 import type { Attempt, Report, View } from './world.ts';
 
 /** Jitter may shorten a delay to this share. */
 const LEAST_DELAY_SHARE = 0.8;
+
+/** The default of `sutra.external-task.max-attempts`: a task is out of attempts when so many locks in a row have expired. */
+export const MAX_LOST_LOCKS = loadSettings({ env: {}, cwd: import.meta.dirname }).settings.externalTask
+  .maxAttempts;
 
 /** The setting `outage-grace` of the replicas that get outages. A lock that is not extended gets three graces. */
 export const GRACE_MS = 120_000;
@@ -21,6 +26,8 @@ interface Account {
   readonly key: string;
   attemptsLeft: number;
   failureCount: number;
+  /** So many locks have expired since the last accepted report or repair. */
+  lostLockCount: number;
   notBeforeMs: number;
   /** This is the last attempt, unless it has an accepted report. */
   holder: Attempt | null;
@@ -51,7 +58,14 @@ export class TaskAccounts {
     const { taskId, channel, idempotencyKey: key } = attempt;
     const { attempts, spendsLostLocks, effect } = this.optionsOf(channel);
     const task = `a task of ${channel}`;
-    const fresh = { key, attemptsLeft: attempts, failureCount: 0, notBeforeMs: 0, holder: null };
+    const fresh = {
+      key,
+      attemptsLeft: attempts,
+      failureCount: 0,
+      lostLockCount: 0,
+      notBeforeMs: 0,
+      holder: null,
+    };
     const account = getOrAdd(this.#accounts, taskId, () => fresh);
     demand(account.key === key, 'rule 4: key', `${task} came back with another key`);
     demand(
@@ -61,9 +75,15 @@ export class TaskAccounts {
     );
     if (account.holder !== null) {
       demand(during.toMs >= account.lockEnd.fromMs, 'rule 4: two holders', `${task} was still locked`);
+      if (!account.holder.isProbe) account.lostLockCount += 1;
       if (spendsLostLocks || effect === 'once') this.failed(account.holder, account.lockEnd.fromMs, {});
     }
     demand(account.attemptsLeft > 0, 'rule 4: attempts', `${task} had no attempt left`);
+    demand(
+      account.lostLockCount < MAX_LOST_LOCKS,
+      'rule 4: lost locks',
+      `${task} has killed too many workers`,
+    );
     demand(during.toMs >= account.notBeforeMs, 'rule 4: delay', `${task} came back too soon`);
     demand(
       !this.#hasKeyExpired(attempt, during.fromMs),
@@ -97,6 +117,7 @@ export class TaskAccounts {
       return;
     }
     account.holder = null;
+    account.lostLockCount = 0;
     account.isDeclined = report.kind === 'bpmn-error';
     if (report.kind === 'failure') this.failed(attempt, during.fromMs, report);
     else if (report.kind === 'unlock') account.notBeforeMs = during.fromMs + (report.delayMs ?? 0);
@@ -124,7 +145,13 @@ export class TaskAccounts {
   retried({ id, channel }: View['tasks'][number], attemptsLeft: number, nowMs: number): void {
     const account = this.#accounts.get(id) ?? {};
     if (account.holder) account.doubtSinceMs ??= account.beganAtMs;
-    Object.assign(account, { attemptsLeft, notBeforeMs: 0, holder: null, isRefusedInDoubt: false });
+    Object.assign(account, {
+      attemptsLeft,
+      lostLockCount: 0,
+      notBeforeMs: 0,
+      holder: null,
+      isRefusedInDoubt: false,
+    });
     const isWarned = ({ subjectId, code }) => subjectId === id && code === 'SUTRA.OUTBOX.KEY_EXPIRED';
     if (this.optionsOf(channel).effect === 'once') account.doubtSinceMs = undefined;
     else if (this.#view?.incidents.some(isWarned)) account.doubtSinceMs = nowMs;
@@ -191,12 +218,13 @@ export class TaskAccounts {
   checkSpent({ tasks }: View, nowMs: number): void {
     for (const { id, channel, state, idempotencyKey } of tasks) {
       if (state !== 'failed' || this.#isInterrupted(idempotencyKey)) continue;
-      const { attemptsLeft, holder, lockEnd } = this.#accounts.get(id);
+      const { attemptsLeft, lostLockCount, holder, lockEnd } = this.#accounts.get(id);
       const { spendsLostLocks, effect } = this.optionsOf(channel);
       const isLost = holder !== null && nowMs >= lockEnd.fromMs;
       const isSpent =
         attemptsLeft === 0 ||
         this.#hasKeyExpired({ taskId: id, channel }, nowMs) ||
+        (isLost && lostLockCount + 1 >= MAX_LOST_LOCKS) ||
         (isLost && (effect === 'once' || (spendsLostLocks && attemptsLeft === 1)));
       demand(
         isSpent,
@@ -206,18 +234,16 @@ export class TaskAccounts {
     }
   }
 
-  /** Source: the table of defaults in docs/failures.md. Before edition 5, any task option makes a job's lost locks free. */
+  /** Source: the table of defaults in docs/failures.md. */
   optionsOf(channel: string) {
     const job = this.#plan.jobs.find(({ id }) => id === channel);
     const { options, attempts } = job ?? this.#steps.get(channel)?.step ?? {};
-    const isSpending =
-      isOfEdition6(this.#plan) || (job !== undefined && (options === undefined || isOfEdition5(this.#plan)));
     return {
       ...options,
       attempts: attempts ?? options?.retry?.attempts ?? (job === undefined ? 3 : 5),
       delayMs: 1000 * Number(options?.retry?.delay.match(/^PT(\d+)S$/)[1] ?? 0),
       multiplier: options?.retry?.multiplier ?? 2,
-      spendsLostLocks: (options?.['lost-lock'] ?? (isSpending ? 'spends' : 'free')) === 'spends',
+      spendsLostLocks: (options?.['lost-lock'] ?? (job === undefined ? 'free' : 'spends')) === 'spends',
     };
   }
 

@@ -1,5 +1,6 @@
 /** A short run on replicas has time for few random stories. These fixed ones lead through every kind of row that a commit writes. */
 import type { Script } from './simulate.ts';
+import { MAX_LOST_LOCKS } from './task-accounts.ts';
 
 export const step = (id: string, blocks = [], more = {}) => ({
   id,
@@ -11,13 +12,13 @@ export const undoable = (id: string) => step(id, [], { undoes: true, passesResul
 export const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
 export const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
 
+/** Workers fetch the task one after another, and die. The pause outlasts each lock and the delay after it. */
+export const deaths = (channel: string, count: number): string =>
+  Array.from({ length: count }, () => `fetch-briefly ${channel}; die ${channel}; pass 3600`).join('; ');
+
 function tour(notation, steps, events: string): Script {
-  const edition =
-    notation === 'flow'
-      ? { edition: 6, isStrict: true, movesFrom5: events.includes('migrate') }
-      : { edition: 5 };
   return {
-    plan: { notation, ...edition, isWide: true, steps, jobs: [] },
+    plan: { notation, isWide: true, steps, jobs: [] },
     events: events.split(/;\s+/),
   };
 }
@@ -58,6 +59,11 @@ export const TOURS = {
     `fetch-briefly call1; fetch-briefly call3; overtake call1; fetch call3; complete call1; complete call3; garble call1;
     fetch call2; mistake call2; garble call2; retry call2; fetch call2; leak call2; record call2; omit call3; contradict call3; repair;
     fetch-plainly call4; fetch call5; give-up call5; extend call4; pass 90; complete call4`,
+  ),
+  'a task kills every worker': tour(
+    'flow',
+    [step('call1')],
+    `${deaths('call1', MAX_LOST_LOCKS + 1)}; retry call1`,
   ),
   'every kind of wait outlasts a failure and a migration': tour(
     'bpmn',

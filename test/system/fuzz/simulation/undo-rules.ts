@@ -3,7 +3,7 @@ import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkWarnings } from './cancellation-rules.ts';
 import { count, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
-import { hasReplies, isOfEdition5, repeats, type PlacedStep, type Plan, type PlanStep } from './plan.ts';
+import { hasReplies, repeats, type PlacedStep, type Plan, type PlanStep } from './plan.ts';
 import { firstIdOf } from './versions.ts';
 import type { View } from './world.ts';
 
@@ -28,7 +28,7 @@ export function checkUndoing(ledger: Ledger, view: View): void {
   const hasCaught = [...steps.keys()].some(
     (id) => count(view, ['errorThrown'], `undo-${id}`) > count(view, ['failed'], `undo-${id}`),
   );
-  const needsIncident = isOfEdition5(plan) && hasReplies(plan) && !hasCaught;
+  const needsIncident = hasReplies(plan) && !hasCaught;
   const isCancelled = view.history.some(({ event }) => event === 'cancelled');
   checkWarnings(ledger, view, (placed) => isCompensated(plan, placed, view, 'completed'));
   for (const [id, placed] of steps) {
@@ -44,8 +44,8 @@ export function checkUndoing(ledger: Ledger, view: View): void {
       isCompensated(plan, placed, view, event) ||
       (needsIncident && !isCancelled && isOwedByCancellation(plan, placed, view));
     if (placed.step.kind !== 'call' || !placed.step.undoes || !isOwed || !isPlain) continue;
-    // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
-    const awaitsReports = hasReplies(plan) && plan.edition !== 3 && !isCancelled;
+    // BPMN's own compensation knows only the activities that have completed. Camunda has it too.
+    const awaitsReports = hasReplies(plan) && !isCancelled;
     const owedCount = done.filter(({ isReported }) => isReported || awaitsReports).length;
     // A failure without an outcome counts as a failure, so it leaves only `undoSkipped`.
     const excuses = needsIncident ? ['undoSkipped'] : LEFT_ALONE;

@@ -5,7 +5,6 @@ import {
   allSteps,
   hasReplies,
   hasService,
-  isOfEdition6,
   itemsOf,
   KEY_LIFETIME_MS,
   stepRetryOf,
@@ -58,22 +57,18 @@ export function packageOf(
       .filter(({ kind }) => kind === 'child')
       .map(({ id, blocks, hasInputs, hasParcel }) => ({ id, steps: blocks[0], hasInputs, hasParcel })),
   ];
-  const isBeforeMove = plan.movesFrom5 && version === '1';
-  const needsKeys = isBeforeMove || !isOfEdition6(plan);
   const settings = {
     labels: { tenant, module, version },
-    ...(plan.edition !== null && { edition: isBeforeMove ? 5 : plan.edition }),
-    ...(needsKeys && plan.hasStableKeys && { 'stable-keys': true }),
-    ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
+    ...(plan.hasNumberedKeys && { 'stable-keys': false }),
+    ...(plan.isLenient && { 'strict-conditions': false }),
     ...(hasNotices && { 'on-incident': 'notices' }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
-  const rewrite = isOfEdition6(plan) && !plan.movesFrom5 ? withValuesOfEdition6 : null;
   const models = processes.map(({ id, steps: own, ...form }) =>
     plan.notation === 'flow'
       ? [
           `flows/${id}.yaml`,
-          stringify(withSecrets(plan, id, flowFile(id, own, form)), rewrite, {
+          stringify(withSecrets(plan, id, flowFile(id, own, form)), withCheckedValues, {
             aliasDuplicateObjects: false,
           }),
         ]
@@ -87,7 +82,6 @@ export function packageOf(
   return {
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({
-      ...(isBeforeMove && { defaults: { task: { 'lost-lock': 'spends' } } }),
       channels: [
         ...channelsOf(plan, steps, apiUrl && { tenant, apiUrl }),
         ...(hasNotices ? [{ name: 'notices', transport: 'pull' }] : []),
@@ -97,7 +91,7 @@ export function packageOf(
     ...Object.fromEntries(models),
     ...(plan.request && { 'forms/asking.json': REQUEST_FORM }),
     ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
-    ...(rewrite && { 'schemas/reply/default.json': REPLY_SCHEMA }),
+    'schemas/reply/default.json': REPLY_SCHEMA,
     ...(steps.some(({ check }) => check === 'input') && { 'flows/judge.yaml': JUDGE_FLOW }),
   };
 }
@@ -170,8 +164,8 @@ function flowSteps(steps: readonly PlanStep[]): object[] {
   return steps.flatMap((step) => FLOW_STEPS[step.kind](step, step.blocks.map(flowSteps)));
 }
 
-/** Gives a flow the values that only edition 6 stops at, converts or checks. */
-function withValuesOfEdition6(key: string, value) {
+/** Gives a flow values that the engine stops at, converts or checks. */
+function withCheckedValues(key: string, value) {
   // Such a condition is false without a risk, so only the rule for failed expressions stops it.
   if (key === 'when' && /[13579]\.risk\) > 80$/.test(value)) return `=(${value.slice(1)}) = true`;
   if (key === 'reply') return { body: value, schema: 'urn:reply' };

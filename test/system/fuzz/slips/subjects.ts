@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { parse } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { NEWEST_EDITION } from '../../../../definitions/edition.ts';
 import type { PackageFile } from '../../../../definitions/model/package-model.ts';
 import { flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
 import { readPackageFolder } from '../../../../definitions/package/folder.ts';
@@ -55,7 +54,7 @@ export async function readSubjects(): Promise<Subject[]> {
 
 function asBpmn(file: PackageFile): PackageFile {
   if (!isFlow(file)) return file;
-  const { text } = flowToBpmn(file, NEWEST_EDITION);
+  const { text } = flowToBpmn(file);
   assert.ok(text, `${file.path} cannot be converted`);
   return { path: `bpmn/${parse(file.path).name}.bpmn`, content: Buffer.from(text) };
 }

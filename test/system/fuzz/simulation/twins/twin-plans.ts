@@ -18,7 +18,7 @@ function portablePlan(random: Random, twin: string): Plan {
     step.kind === 'call'
       ? portableCall(random, step, twin === 'tenant')
       : { ...step, blocks: step.blocks.map((block) => block.map(convert)) };
-  return { ...plan, edition: 6, isStrict: true, isPortable: true, steps: plan.steps.map(convert), jobs: [] };
+  return { ...plan, isPortable: true, steps: plan.steps.map(convert), jobs: [] };
 }
 
 /** @param isOnlyByHttp the call may have what no task has */

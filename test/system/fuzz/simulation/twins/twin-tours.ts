@@ -7,7 +7,7 @@ const portable = (id: string, more = {}, attempts = 3) =>
   step(id, [], { options: { retry: portableRetry(attempts) }, ...more });
 const parallel = (...branches) => step('parallel1', branches);
 const twin = (kind: string, notation: string, steps, events: string, more = {}): Script => ({
-  plan: { notation, edition: 6, isStrict: true, isWide: true, twin: kind, steps, jobs: [], ...more },
+  plan: { notation, isWide: true, twin: kind, steps, jobs: [], ...more },
   events: events.split(/;\s+/),
 });
 const byHttp = (notation: string, steps, events: string) =>
@@ -74,8 +74,6 @@ export const TWIN_TOURS = {
     `fetch call5; pass 550; outage 30; fetch-briefly call4; pass 25; other fetch-briefly call1; fetch-briefly call1; fetch-briefly call2; fetch-briefly call3; extend call5;
     die call2; outage 30; fetch call2; complete call4; fetch call4; outage 700; complete call3; extend call1; outage 700; outage 700;
     fetch call2; complete call1; complete call5; pass 90`,
-    // Here, nothing removes an expired lock until the task is fetched again.
-    { edition: 5 },
   ),
   'an answer and a last failure arrive while another branch has failed': byHttp(
     'flow',
