@@ -1,7 +1,7 @@
 /**
  * Random flows as YAML texts. They read without a fault, use every verb, and can be played with `random-play.ts`:
  * ids say what its stimuli do (`fallible…` may fail with the error `E`; the condition of `c` is `cHolds`), and every
- * loop has an end. They call the process `called`, which is the caller's to provide.
+ * loop has an end. Each step writes variables of its own, so no two race. They call the process `called`, which is the caller's to provide.
  */
 import fc from 'fast-check';
 import { stringify } from 'yaml';
@@ -24,6 +24,12 @@ function options(keys: Readonly<Record<string, fc.Arbitrary<unknown>>>): fc.Arbi
   return fc.record({ ...keys }, { requiredKeys: [] });
 }
 
+/** Gives a call its own names for its output and its response. */
+function withOwnNames({ output, response, ...own }: Mapping, name: Namer): Mapping {
+  const source = typeof response === 'object' ? { ...response, variable: name('response') } : response;
+  return { ...own, ...(output && { output: name('answer') }), ...(source && { response: source }) };
+}
+
 const headers = fc.constant({ 'x-a': '="a"', 'x-b': '=n' });
 const reply = fc.oneof(
   fc.constant('=n'),
@@ -39,17 +45,17 @@ const call: MadeSteps = fc
       name: texts('Do it', 'Größe, "quoted"'),
       audit: fc.boolean(),
       input: fc.constant({ n: '=n', 'two words': '=n + 1' }),
-      output: texts('answer', 'n1'),
+      output: fc.constant(true),
       headers,
       alias: fc.constant({ key: '=string(n)' }),
-      response: fc.oneof(fc.constant('answers'), fc.constant({ channel: 'answers', variable: 'a' })),
+      response: fc.oneof(fc.constant('answers'), fc.constant({ channel: 'answers' })),
     }),
   )
   .map(([prefix, own]) => (name) => [
     {
       call: 'work',
       id: name(prefix),
-      ...own,
+      ...withOwnNames(own, name),
       ...(prefix === 'fallible' ? { timeout: 'PT5M', throws: [{ code: 'E', when: '=n > 5' }] } : {}),
     },
   ]);
@@ -76,14 +82,14 @@ const trigger: Made<Mapping> = fc.oneof(
       }),
       fc.boolean(),
     )
-    .map(([channel, own, isNamed]) => () => ({
+    .map(([channel, own, isNamed]) => (name: Namer) => ({
       channel,
       ...own,
-      ...(isNamed ? { variable: 'payload2' } : {}),
+      ...(isNamed ? { variable: name('payload') } : {}),
     })),
   texts('PT5M', 'R1/PT10S', '2030-01-31T09:00:00Z').map((timer) => () => ({ timer })),
   fc.constant(() => ({ timer: { after: '=duration("PT1M")' } })),
-  fc.constant(() => ({ signal: 'go', variable: 'heard' })),
+  fc.constant((name: Namer) => ({ signal: 'go', variable: name('heard') })),
 );
 
 const wait: MadeSteps = fc.oneof(
@@ -103,7 +109,10 @@ const leaf: MadeSteps = fc.oneof(
   { weight: 4, arbitrary: call },
   { weight: 2, arbitrary: wait },
   send,
-  one((name) => ({ set: { total: '=n + 1', 'order.lines': '=[n]' }, id: name('set') })),
+  one((name) => ({
+    set: { [name('total')]: '=n + 1', [`${name('order')}.lines`]: '=[n]' },
+    id: name('set'),
+  })),
   fc
     .option(fc.constant('={n: n}'), { nil: undefined })
     .map((body) => (name: Namer) => [
@@ -112,7 +121,7 @@ const leaf: MadeSteps = fc.oneof(
   reply.map((body) => (name: Namer) => [{ reply: body, id: name('reply') }]),
   one((name) => ({ escalate: 'LATE', id: name('escalate') })),
   one((name) => ({ compensate: 'all', id: name('compensate') })),
-  one((name) => ({ flow: 'called', id: name('flow'), input: { n: '=n' }, output: { n: '=n' } })),
+  one((name) => ({ flow: 'called', id: name('flow'), input: { n: '=n' }, output: { [name('got')]: '=n' } })),
 );
 
 const ending: MadeSteps = fc.oneof(
@@ -153,7 +162,7 @@ function choose(step: MadeSteps): MadeSteps {
   ]);
 }
 
-/** A way out of a branch, which the others must not wait for. */
+/** A way out of a branch, which ends the others too. */
 const leave: MadeSteps = fc.constant((name) => [
   { call: 'work', id: name('call') },
   { choose: [{ when: '=n > 2', steps: [{ end: name('end') }] }], id: name('leave') },
@@ -192,14 +201,21 @@ function loops(step: MadeSteps): MadeSteps {
   const each = options({
     'one-by-one': fc.boolean(),
     until: fc.constant('=numberOfCompletedInstances >= 1'),
-    collect: fc.constant({ results: 'item' }),
+    collect: fc.constant(true),
   });
   return fc.oneof(
     fc.tuple(limit, stepsOf(step, 1)).map(([repeat, steps]) => (name: Namer) => [
       { repeat, id: name('repeat'), steps: steps(name) },
     ]),
     fc.tuple(each, stepsOf(step, 1)).map(([own, steps]) => (name: Namer) => [
-      { 'for-each': 'item', in: '=[1, 2]', id: name('each'), ...own, steps: steps(name) },
+      {
+        'for-each': 'item',
+        in: '=[1, 2]',
+        id: name('each'),
+        ...own,
+        ...(own['collect'] && { collect: { [name('results')]: 'item' } }),
+        steps: steps(name),
+      },
     ]),
   );
 }
@@ -209,15 +225,13 @@ function attempt(step: MadeSteps): MadeSteps {
     fc.tuple(own, stepsOf(step, 0)).map(([parts, steps]) => (name) => ({
       id: name('on'),
       ...parts,
+      ...(parts['code'] === 'E' && { 'code-variable': name('code'), 'message-variable': name('message') }),
       steps: steps(name),
     }));
   const maybe = (made: Made<unknown>): fc.Arbitrary<((name: Namer) => unknown) | null> =>
     fc.option(made, { nil: null });
   const handlers = {
-    'on-error': fc.oneof(
-      handler(fc.constant({ code: 'E', 'code-variable': 'c', 'message-variable': 'm' })),
-      handler(fc.constant({})),
-    ),
+    'on-error': fc.oneof(handler(fc.constant({ code: 'E' })), handler(fc.constant({}))),
     'on-timeout': fc.oneof(
       handler(fc.constant({ after: 'PT5M' })),
       handler(fc.constant({ every: 'R2/PT1M', continue: true })),

@@ -1,4 +1,4 @@
-/** Steps that part the path and bring it together, run. B1, B2: see build/branches.ts. */
+/** Steps that part the path and bring it together, run. B1 to B3: see build/branches.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Steps } from '../../../../definitions/notations/flows/flow.ts';
@@ -22,7 +22,7 @@ import {
 } from '../../../support/flow-builder.ts';
 import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 
-const job = (id: string) => call(id, 'jobs');
+const job = (id: string) => ({ ...call(id, 'jobs'), isMerged: true });
 const next = job('next');
 const byScore = choose(
   'rate',
@@ -56,9 +56,10 @@ stepsRun(
 );
 
 stepsRun(
-  'a condition that is null does not hold',
+  'without strict conditions, one that is null does not hold',
   [choose('rate', [['=score > 700', job('good')]]), next],
   [[begin(), 'next']],
+  { stopsAtNullConditions: false },
 );
 
 stepsRun(
@@ -151,12 +152,11 @@ stepsRun(
 const leaving = choose('leave', [['=isDone', end('out')]]);
 
 stepsRun(
-  'a branch that has ended is not waited for',
+  'an end in a branch ends the others too',
   [all('both', [job('a'), leaving], [job('b')]), next],
   [
     [begin(), 'a b'],
-    [answered('a', { isDone: true }), 'b'],
-    [answered('b'), 'next'],
+    [answered('a', { isDone: true }), 'completed'],
   ],
 );
 
@@ -171,27 +171,16 @@ stepsRun(
 );
 
 stepsRun(
-  'where all branches end, the flow ends',
-  [all('both', [job('a'), leaving], [job('b'), choose('l2', [['=isDone', end('out2')]])]), next],
-  [
-    [begin({ isDone: true }), 'a b'],
-    [answered('a'), 'b'],
-    [answered('b'), 'completed'],
-  ],
-);
-
-stepsRun(
-  'branches that always end leave nothing to join',
+  'a branch that always ends holds up the join',
   [all('both', [job('a'), end('out')], [job('b')]), next],
   [
     [begin(), 'a b'],
-    [answered('b'), 'a next'],
-    [answered('next'), 'a'],
+    [answered('b'), 'a both-join'],
     [answered('a'), 'completed'],
   ],
 );
 
-/** Each ends one way of a branch deeper inside. */
+/** Each has an end deeper inside a branch. It takes the join with it, so the join can count on all branches. */
 const endings: Readonly<Record<string, Steps>> = {
   'a choice in a choice': [choose('x', [['=true and isDone', leaving]])],
   'an alternative': [
@@ -202,30 +191,19 @@ const endings: Readonly<Record<string, Steps>> = {
   ],
   'a handler': [attempt('x', [job('a')], { handlers: [onError('h', [end('out')])] })],
   'all branches of a case': [choose('x', [['=isDone', all('y', [end('o1')], [end('o2')])]])],
-  'a branch of which the other goes on may not': [all('x', [end('o1')], [leaving])],
-};
-
-for (const [name, steps] of Object.entries(endings)) {
-  test(`a join that counts on no ended branch: ${name}`, () => {
-    const process = compiled(flow('p', [all('both', steps, [job('b')]), next]));
-    assert.equal(process.nodes.get('both-join')?.kind, 'inclusiveGateway');
-  });
-}
-
-/** Nothing of these ends a token that the join counts on. */
-const passing: Readonly<Record<string, Steps>> = {
-  'a part that ends itself goes on': [attempt('x', [leaving])],
-  'a handler that runs beside ends beside': [
+  'a branch beside one that may end': [all('x', [end('o1')], [leaving])],
+  'a try': [attempt('x', [leaving])],
+  'a handler that runs beside its try': [
     attempt('x', [escalate('e', 'LATE')], {
       handlers: [onEscalation('h', [end('out')], { isInterrupting: false })],
     }),
   ],
-  'an error ends everything': [choose('x', [['=isDone', fail('out', 'REJECTED')]])],
-  'so does an end that says so': [choose('x', [['=isDone', end('out', { isTerminating: true })]])],
+  'an error': [choose('x', [['=isDone', fail('out', 'REJECTED')]])],
+  'an end that terminates': [choose('x', [['=isDone', end('out', { isTerminating: true })]])],
   'a branch of which the other goes on': [all('x', [end('o1')], [job('a')])],
 };
 
-for (const [name, steps] of Object.entries(passing)) {
+for (const [name, steps] of Object.entries(endings)) {
   test(`a join of all branches: ${name}`, () => {
     const process = compiled(flow('p', [all('both', steps, [job('b')]), next]));
     assert.equal(process.nodes.get('both-join')?.kind, 'parallelGateway');
@@ -246,11 +224,11 @@ stepsRun(
 );
 
 stepsRun(
-  'a branch that ends is through first',
+  'an end in a race ends the flow',
   [any('race', [job('a'), end('out')], [job('c'), job('d')]), next],
   [
     [begin(), 'a c'],
-    [answered('a'), 'next'],
+    [answered('a'), 'completed'],
   ],
 );
 
@@ -309,8 +287,4 @@ for (const [name, steps] of Object.entries(dead)) {
   });
 }
 
-stepsRun(
-  'behind a part that always ends the flow goes on',
-  [attempt('x', [end('a')]), next],
-  [[begin(), 'next']],
-);
+stepsRun('an end in a try ends the flow', [attempt('x', [end('a')]), next], [[begin(), 'completed']]);

@@ -25,7 +25,9 @@ import {
 import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 
 const job = (id: string): Step => call(id, 'jobs');
+const merging = { ...job('a'), isMerged: true };
 const next = job('next');
+const LENIENT = { stopsAtNullConditions: false };
 const note = (id: string): Step => set(id, { log: `=append(log, "${id}")` });
 
 // --- for each -------------------------------------------------------------------------------------
@@ -101,7 +103,7 @@ stepsRun(
 
 stepsRun(
   'until: asked after each run',
-  [repeat('again', { until: '=done' }, [job('a')]), next],
+  [repeat('again', { until: '=done' }, [merging]), next],
   [
     [begin({ done: true }), 'a'],
     [answered('a', { done: false }), 'a'],
@@ -110,18 +112,19 @@ stepsRun(
 );
 
 stepsRun(
-  'until: what is null is not true, so it goes on',
-  [repeat('again', { until: 'done' }, [job('a')]), next],
+  'until without strict conditions: null is not true, so it goes on',
+  [repeat('again', { until: 'done' }, [merging]), next],
   [
     [begin(), 'a'],
     [answered('a'), 'a'],
     [answered('a', { done: true }), 'next'],
   ],
+  LENIENT,
 );
 
 stepsRun(
   'while: asked before each run',
-  [repeat('again', { while: '=more' }, [job('a')]), next],
+  [repeat('again', { while: '=more' }, [merging]), next],
   [
     [begin({ more: true }), 'a'],
     [answered('a', { more: true }), 'a'],
@@ -130,14 +133,15 @@ stepsRun(
 );
 
 stepsRun(
-  'while: what is null is not true, so it does not run',
-  [repeat('again', { while: '=more' }, [job('a')]), next],
+  'while without strict conditions: null is not true, so it does not run',
+  [repeat('again', { while: '=more' }, [merging]), next],
   [[begin(), 'next']],
+  LENIENT,
 );
 
 stepsRun(
   'at most so often',
-  [repeat('again', { atMost: '2' }, [job('a')]), next],
+  [repeat('again', { atMost: '2' }, [merging]), next],
   [
     [begin(), 'a'],
     [answered('a'), 'a'],
@@ -147,20 +151,20 @@ stepsRun(
 
 stepsRun(
   'until, but at most so often',
-  [repeat('again', { until: '=done', atMost: '2' }, [job('a')]), next],
+  [repeat('again', { until: '=done', atMost: '2' }, [merging]), next],
   [
     [begin({ done: false }), 'a'],
     [answered('a'), 'a'],
-    [answered('a'), 'next'],
+    [answered('a'), { failure: 'SUTRA.BPMN_ERROR.UNCAUGHT' }],
   ],
 );
 
 for (const until of ['= done', ' done or false', '=done // as reported', '="//" = "//" and done']) {
   stepsRun(
     `until, however it is written: ${until}`,
-    [repeat('again', { until }, [job('a')]), next],
+    [repeat('again', { until }, [merging]), next],
     [
-      [begin(), 'a'],
+      [begin({ done: false }), 'a'],
       [answered('a'), 'a'],
       [answered('a', { done: true }), 'next'],
     ],
@@ -176,12 +180,11 @@ test('a bracket too many does not close one of ours', () => {
 });
 
 stepsRun(
-  'an end in a loop ends the run, not the loop',
+  'an end in a loop ends the flow',
   [repeat('again', { atMost: '2' }, [job('a'), end('out')]), next],
   [
     [begin(), 'a'],
-    [answered('a'), 'a'],
-    [answered('a'), 'next'],
+    [answered('a'), 'completed'],
   ],
 );
 

@@ -67,8 +67,8 @@ stepsRun(
 );
 
 stepsRun(
-  'without a variable for it the properties of an answer become variables',
-  [call('a', 'jobs'), next],
+  'with merge, the properties of an answer become variables',
+  [{ ...call('a', 'jobs'), isMerged: true }, next],
   [
     [begin(), 'a'],
     [answered('a', { score: 7 }), { active: 'next', variables: { score: 7 } }],

@@ -68,7 +68,7 @@ function thereAndBack(text: string): string | null {
   return there === null ? null : (bpmnToFlows(fileOf('p.bpmn', there)).flows[0]?.text ?? null);
 }
 
-test('a model that is drawn otherwise is refused, or does the same as a flow', () => {
+test('a model that is drawn otherwise is refused or noted, or does the same as a flow', () => {
   let convertedCount = 0;
   let changedCount = 0;
   let count = 0;
@@ -80,8 +80,9 @@ test('a model that is drawn otherwise is refused, or does the same as a flow', (
       const [process] = compileBpmn(drawn).processes;
       if (process === undefined) return;
       count += 1;
-      const [made] = bpmnToFlows(drawn).flows;
-      if (made === undefined) return;
+      const { flows, findings } = bpmnToFlows(drawn);
+      const [made] = flows;
+      if (made === undefined || findings.some(({ message }) => message.includes('also interrupts'))) return;
       convertedCount += 1;
       if (countOf(there, 'Gateway id=') > countOf(new TextDecoder().decode(drawn.content), 'Gateway id=')) {
         changedCount += 1;
@@ -145,7 +146,10 @@ test('a model of another engine is converted by what its dialect means, and says
       <sequenceFlow id="f" sourceRef="s" targetRef="ship"/></process></definitions>`;
   const { flows, findings } = bpmnToFlows(fileOf('p.bpmn', model));
   assert.deepEqual(flows, [
-    { id: 'p', text: 'id: p\nsteps:\n  - start:\n    id: s\n  - call: shipping\n    id: ship\n' },
+    {
+      id: 'p',
+      text: 'id: p\nsteps:\n  - start:\n    id: s\n  - call: shipping\n    id: ship\n    merge: true\n',
+    },
   ]);
   assert.ok(findings.some(({ message }) => message.includes('channel "shipping"')));
 });
@@ -175,6 +179,18 @@ function withOwnForms(process) {
   const nodes = [...process.nodes].map(([id, node]) => {
     const { takesLatestForm, ...details } = node.details ?? {};
     return [id, takesLatestForm ? { ...node, details } : node];
+  });
+  return { ...process, nodes: new Map(nodes) };
+}
+
+/** Takes their own variables from the runs of each loop at which the conversion has noted them. */
+function withSharedRuns(process, findings) {
+  const nodes = [...process.nodes].map(([id, node]) => {
+    const isNoted = findings.some(
+      ({ message, place }) => place.elementId === id && /own variables/.test(message),
+    );
+    const { hasOwnVariables: _, ...loop } = node.loop ?? {};
+    return [id, isNoted ? { ...node, loop } : node];
   });
   return { ...process, nodes: new Map(nodes) };
 }
@@ -209,7 +225,7 @@ if (hasCorpus) {
       );
       const made = flows.map(({ text }) => compileFlow(fileOf('p.yaml', text), { decisions }).processes[0]);
       assert.deepEqual(
-        made.map((each) => each && behaviourOf(each)),
+        made.map((each) => each && behaviourOf(withSharedRuns(each, findings))),
         processes.map(withOwnForms).map(behaviourOf),
         file.path,
       );

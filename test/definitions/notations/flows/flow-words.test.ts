@@ -40,13 +40,13 @@ function assertFlowWords(findings: readonly string[]) {
 }
 
 const rows: readonly (readonly [steps: string, expected: RegExp])[] = [
-  ['{ call: a, retry: { max-attempts: 3 } }', /The retry of "call-a" is never used.*it has no timeout/],
+  ['{ call: a, retry: { max-attempts: 3 } }', /The retry of "call: a" is never used.*it has no timeout/],
   [
     '{ call: a, timeout: PT9M, retry: { max-attempts: 3, non-retryable-codes: [SUTRA.CALL.TIMEOUT] } }',
     /among its non-retryable-codes/,
   ],
   ['{ call: a, retry: { max-attempts: 3, initial-delay: PT9M, max-delay: PT1M } }', /max-delay/],
-  ['{ call: a, retry: { max-attempts: 1 } }', /retry of step "call-a" allows one attempt/],
+  ['{ call: a, retry: { max-attempts: 1 } }', /retry of step "call: a" allows one attempt/],
   [
     '{ call: a, timeout: PT9M, retry: { max-attempts: 3 } }',
     /does not retry a worker's failure.*write attempts/,
@@ -67,7 +67,7 @@ const rows: readonly (readonly [steps: string, expected: RegExp])[] = [
   ['{ call: "registered:f", headers: { b: =1 }, alias: { k: =1 }, response: in }', /has no meaning/],
   ['{ fail: =code }', /NOT_LITERAL/],
   ['{ escalate: "${code}" }, { signal: =name }', /NOT_LITERAL/],
-  ['{ wait: in }', /No message finds step "wait-in".*give it an alias/],
+  ['{ wait: in }', /No message finds step "wait: in".*give it an alias/],
   [
     '{ start: in, variable: order }, { wait: in, alias: { k: =answer.id }, variable: answer }',
     /give the start an alias/,
@@ -76,13 +76,13 @@ const rows: readonly (readonly [steps: string, expected: RegExp])[] = [
   ['{ wait: in, alias: { k: { expression: =1, unique: true, multi: true } } }', /EXCLUSIVE/],
   [
     '{ start: in, alias: { k: { expression: =1, unique: true } } }, { wait: near }',
-    /NOTHING_ARRIVES step "wait-near"/,
+    /NOTHING_ARRIVES step "wait: near"/,
   ],
   ['{ wait: out }, { send: in }, { call: nowhere }', /The flow/],
   ['{ start: [{ channel: in }, { channel: in, id: again }] }', /same messages/],
   ['{ wait: { timer: { after: PT5X } } }, { wait: { timer: { every: " " } } }', /TIMER_INVALID/],
   ['{ wait: { timer: { at: \'="soon"\' } } }', /The timer of step/],
-  ['{ decide: Nothing }', /step "decide-nothing" names/],
+  ['{ decide: Nothing }', /step "decide: Nothing" names/],
   ['{ flow: "a b" }', /flow is "a b"/],
   ['{ flow: other }', /no process "other"/],
   [
@@ -92,7 +92,7 @@ const rows: readonly (readonly [steps: string, expected: RegExp])[] = [
   ['{ try: [{ set: { x: 1 } }], on-timeout: { after: PT1M }, on-escalation: {} }', /move it to another try/],
   [
     '{ try: [{ call: a }], on-error: { steps: [{ compensate: all }] } }',
-    /step "compensate-all" undoes nothing/,
+    /step "compensate: all" undoes nothing/,
   ],
   ['{ call: a, compensate: [{ send: out }] }', /add the step compensate: all/],
 ];

@@ -21,7 +21,8 @@ function flows(...joins: readonly string[]): string {
     .replaceAll(/ name="flow \d+"/g, '');
 }
 
-const task = (id: string): string => `<serviceTask id="${id}" implementation="channel:${id}"/>`;
+const task = (id: string): string =>
+  `<serviceTask id="${id}" implementation="channel:${id}"><extensionElements><q:noOutput/></extensionElements></serviceTask>`;
 const tasks = (...ids: readonly string[]): string => ids.map(task).join('');
 const gateway = (kind: string, id: string, more = ''): string => `<${kind}Gateway id="${id}"${more}/>`;
 const start = '<startEvent id="start"/>';
@@ -51,6 +52,11 @@ const accepted: readonly (readonly [name: string, process: string, steps: string
     'a row of tasks',
     start + tasks('a', 'b') + flows('start>a', 'a>b'),
     '- call: a\n  id: a\n- call: b\n  id: b\n',
+  ],
+  [
+    'a task whose result becomes variables',
+    `${start}<serviceTask id="a" implementation="channel:a"/>${flows('start>a')}`,
+    '- call: a\n  id: a\n  merge: true\n',
   ],
   [
     'an exclusive gateway with its join',
@@ -148,10 +154,10 @@ const accepted: readonly (readonly [name: string, process: string, steps: string
       ) +
       part(
         'again',
-        `<standardLoopCharacteristics loopMaximum="3"><loopCondition>more</loopCondition></standardLoopCharacteristics>${task('b')}${flows('again-start>b')}`,
+        `<standardLoopCharacteristics loopMaximum="3"><extensionElements><q:onMaximum errorCode="SUTRA.REPEAT.AT_MOST"/></extensionElements><loopCondition>more</loopCondition></standardLoopCharacteristics>${task('b')}${flows('again-start>b')}`,
       ) +
       flows('start>each', 'each>again'),
-    '- for-each: one\n  id: each\n  in: =list\n  one-by-one: true\n  steps:\n    - call: a\n      id: a\n- repeat:\n    until: =(more) != true\n    at-most: 3\n  id: again\n  steps:\n    - call: b\n      id: b\n',
+    '- for-each: one\n  id: each\n  in: =list\n  one-by-one: true\n  steps:\n    - call: a\n      id: a\n- repeat:\n    until: =not(more)\n    at-most: 3\n  id: again\n  steps:\n    - call: b\n      id: b\n',
   ],
   [
     'timers in FEEL without a sign',

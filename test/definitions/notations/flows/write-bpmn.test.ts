@@ -112,6 +112,7 @@ describe('a tree of elements as BPMN text', () => {
     const task = `    <bpmn:serviceTask id="a" implementation="channel:work">
       <bpmn:extensionElements>
         <q:param name="n" expression="=1 &lt; 2"/>
+        <q:noOutput/>
       </bpmn:extensionElements>
       <bpmn:incoming>start-to-a</bpmn:incoming>
       <bpmn:outgoing>a-to-end</bpmn:outgoing>

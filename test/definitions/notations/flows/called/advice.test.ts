@@ -25,7 +25,7 @@ test('a result that a handler may set after its flow has returned', () => {
   const tried = reminded(call('a'), call('b'));
   const flowsOf = (step) => ({
     main: { steps: [{ ...part, output: 'got' }, call('unseen', '=got.id')] },
-    part: { inputs: {}, result: { id: '=b.id' }, steps: [step] },
+    part: { inputs: {}, result: { id: '=if b = null then null else b.id' }, steps: [step] },
   });
   for (const [flows, places, seen] of [
     [flowsOf(tried), ['b'], 'unseen null'],

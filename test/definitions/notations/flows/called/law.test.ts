@@ -183,11 +183,11 @@ test('inputs, result, rethrow and compensate by id work together', () => {
   const handler = { steps: [{ compensate: 'part' }, ...undo('seen', '=got.twice'), 'rethrow'] };
   const tried = {
     id: 'inner',
-    try: [{ flow: 'part', id: 'part', input: { n: '=n + 1' }, output: 'got' }, fail],
+    try: [{ flow: 'part', id: 'part', input: { n: '=n' }, output: 'got' }, fail],
     'on-error': handler,
   };
   const main = { steps: [{ try: [tried], 'on-error': { code: 'BROKEN', steps: undo('last', '=n') } }] };
   const run = new Run({ main, part });
-  assert.equal(run.another().start().failureCode, 'SUTRA.CORE.SIGNATURE_MISMATCH');
-  assert.deepEqual(run.start({ variables: { n: 1 } }).undone(), ['una 2', 'unseen 4', 'unlast 1']);
+  assert.equal(run.another().start({ variables: { n: 'a' } }).failureCode, 'SUTRA.CORE.SIGNATURE_MISMATCH');
+  assert.deepEqual(run.start({ variables: { n: 2 } }).undone(), ['una 2', 'unseen 4', 'unlast 2']);
 });

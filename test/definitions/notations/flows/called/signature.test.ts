@@ -11,7 +11,7 @@ const schemas = {
 };
 const book = {
   inputs: { claim: 'urn:claim', amount: 'number', days: { type: 'list<date>', optional: true } },
-  result: { total: '=amount * 2', year: '=days[1].year' },
+  result: { total: '=amount * 2', year: '=if days = null then null else days[1].year' },
   steps: [{ call: 'work', id: 'booking' }],
 };
 const input = { claim: '={id: "C"}', amount: 5 };
@@ -83,7 +83,9 @@ test('a called flow sees only its inputs, and its caller takes the result by a n
 });
 
 test('a call whose input turns out wrong stops at its step until it is corrected', () => {
-  const run = new Run(calling({ input: { ...input, amount: '=total' } })).start();
+  const run = new Run(calling({ input: { ...input, amount: '=total' } })).start({
+    variables: { total: null },
+  });
   assert.equal(run.failureCode, 'SUTRA.CORE.SIGNATURE_MISMATCH');
   assert.deepEqual(run.sends, []);
   assert.equal(run.set({ total: 3 }).retry().sends[0].body.amount, 3);
