@@ -31,18 +31,21 @@ test('both keys work as a flow, as BPMN, and after the way back', () => {
   const back = file(bpmnToFlows(bpmn).flows[0].text);
   for (const process of [processOf(GUARDED), compileBpmn(bpmn).processes[0], processOf(back)]) {
     const barred = ['ann', 'Doe, Jane'];
-    const instance = new Instance(process).start({ variables: { barred } });
+    const instance = new Instance(process).start({ variables: { barred, assignee: null } });
     for (const user of barred)
       assert.equal(instance.refusalOf(completion(instance, user)), 'SUTRA.USER_TASK.USER_EXCLUDED');
     for (const user of [null, undefined])
       assert.equal(instance.refusalOf(completion(instance, user)), 'SUTRA.USER_TASK.USER_REQUIRED');
     instance.mustAdvance(completion(instance, 'bob'));
-    assert.deepEqual(instance.variables, { barred, vote: { approved: false } });
+    assert.deepEqual(instance.variables, { barred, assignee: null, vote: { approved: false } });
   }
 });
 
 test('a missing name or an excluded assignee fails the instance, until it is corrected', () => {
-  const unusable = [null, '', ['ann', null], [[null]], 'ann,', { name: 'ann' }].map((barred) => ({ barred }));
+  const unusable = [null, '', ['ann', null], [[null]], 'ann,', { name: 'ann' }].map((barred) => ({
+    barred,
+    assignee: null,
+  }));
   const process = processOf(GUARDED);
   for (const variables of [...unusable, { barred: 'ann', assignee: 'ann' }]) {
     const instance = new Instance(process).start({ variables });

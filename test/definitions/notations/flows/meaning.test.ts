@@ -51,6 +51,9 @@ function runs(name, steps, expected, options = {}) {
   });
 }
 
+/** Logs null if the step sees no such variable. */
+const logIfSet = (name) => log(`if ${name} = null then null else ${name}`);
+
 const saga = (steps) => ({
   try: [...steps, { fail: 'STOP' }],
   'on-error': { steps: [{ compensate: 'all' }] },
@@ -67,7 +70,7 @@ describe('each run has its own variables', () => {
   );
   runs(
     'one by one, too',
-    [oneByOne('x', '[1, 2]', [when('x = 1', [set({ gift: 'true' })]), log('gift')])],
+    [oneByOne('x', '[1, 2]', [when('x = 1', [set({ gift: 'true' })]), logIfSet('gift')])],
     [true, null],
   );
   runs(
@@ -116,7 +119,7 @@ describe('each run has its own variables', () => {
     [
       {
         repeat: { 'at-most': 2 },
-        steps: [oneByOne('x', '[1]', [when('false', [set({ n: '1' })]), log('n')]), set({ n: '7' })],
+        steps: [oneByOne('x', '[1]', [when('false', [set({ n: '1' })]), logIfSet('n')]), set({ n: '7' })],
       },
     ],
     [null, null],
@@ -134,7 +137,7 @@ describe('each run has its own variables', () => {
   );
   runs(
     'but not one that the caller might have given',
-    [oneByOne('x', '[1, 2]', [log('last'), set({ last: 'x' })])],
+    [oneByOne('x', '[1, 2]', [logIfSet('last'), set({ last: 'x' })])],
     [null, null],
   );
   runs('a shared one stays outer', [each('x', '[1, 2]', [call(), set({ last: 'x' })]), log('last')], [1], {
@@ -264,7 +267,7 @@ describe('a step without output', () => {
     [
       {
         try: [{ ...call({ bad: 'true' }), throws: [{ code: 'BAD', when: '=bad' }] }],
-        'on-error': { steps: [log('bad')] },
+        'on-error': { steps: [logIfSet('bad')] },
       },
     ],
     [null],
@@ -340,7 +343,7 @@ describe('a conversion that would change the meaning', () => {
   function plainBpmnOf(steps) {
     const text = flowToBpmn(flowFile(steps))
       .text.replaceAll(/<bpmn:terminateEventDefinition>.*?<\/bpmn:terminateEventDefinition>/gs, '')
-      .replaceAll(/<q:(?:noOutput|onMaximum)[^>]*>| scope="run"| snapshot="true"/g, '');
+      .replaceAll(/<q:(?:noOutput|onMaximum|compensate snapshot)[^>]*>| scope="run"/g, '');
     return file(text, 'p.bpmn');
   }
   const findingsOf = (steps) =>

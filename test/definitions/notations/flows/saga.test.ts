@@ -312,7 +312,7 @@ describe('lint reports', () => {
 
 describe('BPMN without q:compensate', () => {
   const { text } = flowToBpmn(flowOf([saga([work('a'), fail])]));
-  const plain = file(text?.replace(/<q:compensate[^>]*>/, '') ?? '', 'saga.bpmn');
+  const plain = file(text?.replaceAll(/<q:compensate[^>]*>/g, '') ?? '', 'saga.bpmn');
 
   test('does not compensate an interrupted sub-process, and lint says so', () => {
     assert.deepEqual(run(compileBpmn(plain)), ['+a']);

@@ -24,7 +24,7 @@ for (const [name, steps] of Object.entries({
     for (const model of [{ 'flows/p.yaml': flowOf(steps) }, { 'bpmn/p.bpmn': bpmn }]) {
       const instance = instanceOf(model).start().answer('call-work');
       assert.equal(instance.failureCode, CODE);
-      assert.match(instance.snapshot.failure.message, /because n is null \(expression: n [<>] 1\)/);
+      assert.match(instance.snapshot.failure.message, /because n is null: .* \(expression: n [<>] 1\)/);
       assert.deepEqual(callsOf(instance.set({ n: 2 }).retry()), ['work', 'pay']);
     }
   });
@@ -52,14 +52,17 @@ for (const [condition, cause] of [
     const claim = { id: 'C-1', amount: 90000, advances: [] };
     const { message } = start(`{ choose: [{ when: '=${condition}', steps: [end] }] }`, { claim }).snapshot
       .failure;
-    assert.ok(message.includes(`because ${cause} (`), message);
+    assert.ok(
+      [':', ' ('].some((next) => message.includes(`because ${cause}${next}`)),
+      message,
+    );
     assert.doesNotMatch(message, /90000|C-1/);
   });
 }
 
 test('a guarded condition passes, and a wait for a condition goes on waiting', () => {
   const guarded =
-    '{ choose: [{ when: =n != null and n > 1, steps: [end] }, { when: =(n < 1) != true, steps: [{ wait: { condition: =n > 1 } }] }] }';
+    '{ choose: [{ when: =n != null and n > 1, steps: [end] }, { when: =n = null or n >= 1, steps: [{ wait: { condition: =n > 1 } }] }] }';
   const instance = start(guarded, {});
   assert.deepEqual([instance.failureCode, callsOf(instance)], [null, []]);
   assert.deepEqual(callsOf(instance.set({ n: 2 })), ['pay']);
