@@ -9,7 +9,9 @@ import { DEPLOYMENT_ID, directory, Instance } from '../../../engine/core/instanc
 import { file, flowFile, set } from './program-steps.ts';
 
 const task = (more) => ({ 'user-task': 'Confirm', id: 'confirm', ...more });
-const GUARDED = flowFile([task({ assignee: '=assignee', 'excluded-users': '=barred', output: 'vote' })]);
+const GUARDED = flowFile([
+  task({ assignee: '=assignee', 'candidate-groups': 'staff', 'excluded-users': '=barred', output: 'vote' }),
+]);
 const processOf = (source) => compileFlow(source).processes[0];
 
 function completion(instance, user) {
