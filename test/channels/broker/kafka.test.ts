@@ -117,7 +117,7 @@ function order(stage: Stage): void {
   const alias = { order: '=payload.id' };
   // A `paid` for this instance is tried five times, which takes over a second.
   const branches = [
-    { steps: [{ wait: 'in', type: 'paid', alias }] },
+    { steps: [{ wait: 'in', type: 'paid', variable: 'payment', alias }] },
     { steps: [{ wait: { timer: 'PT0.01S' } }, { send: { destination: '=payload.id' } }] },
   ];
 
