@@ -372,7 +372,8 @@ describe('the forms of messages', () => {
   });
 
   it("a webhook in GitHub's form needs the signature of its body, on every way in", async () => {
-    await receive("codec: text, dead-letters: true, auth: { kind: github, reference: 'env:HUB' }");
+    const auth = "auth: { kind: github, reference: 'env:HUB' }";
+    await receive(`codec: text, dead-letters: true, idempotency-key-header: X-Hub-Signature-256, ${auth}`);
     const signature = `sha256=${createHmac('sha256', "It's a Secret to Everybody").update('Hello, World!').digest('hex')}`;
     const headers = { 'x-hub-signature-256': signature, 'x-github-delivery': 'd1' };
     assert.equal((await engine.post('/in', 'Hello, World!', headers)).body.data, 'Hello, World!');
