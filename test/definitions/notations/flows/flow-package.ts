@@ -6,9 +6,7 @@ import { Instance } from '../../../engine/core/instance.ts';
 import { file } from './program-steps.ts';
 
 export const PACKAGE = "labels: { tenant: acme, module: m, version: '1' }\n";
-export const STRICT = { 'package.yaml': `${PACKAGE}strict-conditions: true\n` };
 export const LENIENT = { 'package.yaml': `${PACKAGE}strict-conditions: false\n` };
-export const STABLE = { 'package.yaml': `${PACKAGE}stable-keys: true\n` };
 
 /** `channels` lists further entries of channels.yaml. */
 export function filesOf({ channels = [], ...texts }) {

@@ -2,6 +2,7 @@
 import { sha256 } from '../../../../base/sha256.ts';
 import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import { byNoWorker } from '../../../../engine/ports/task-completion.ts';
+import { termsOf } from '../../../../engine/store/tasks/stored-terms.ts';
 import { endAttempt } from '../../../../engine/tasks/end-attempt.ts';
 import { reportHash } from '../../../../engine/tasks/receipts.ts';
 import { claimantOf, judgeLock } from '../../../../engine/tasks/refusals.ts';
@@ -23,7 +24,7 @@ export class CoreTasks {
       lockOwner: null,
       lockTokenHash: null,
       state: 'open',
-      terms: row.policy.contract ?? null,
+      terms: termsOf(row.policy),
       failures: 0,
       lostLocks: 0,
       lastError: null,
@@ -108,9 +109,9 @@ export class CoreTasks {
   withdraw(key: string): void {
     const row = this.ofKey(key);
     if (row === undefined) return;
-    const { tenant, module, deploymentId, terms } = row;
+    const { tenant, module, deploymentId } = row;
     const tokenHash = this.#isLocked(row) ? row.lockTokenHash : null;
-    const forLateReport = { tenant, module, deploymentId, tokenHash, hasContract: terms !== null };
+    const forLateReport = { tenant, module, deploymentId, tokenHash };
     this.#remove(row, { status: 'withdrawn', completionId: null, bodyHash: null, ...forLateReport });
   }
 
