@@ -9,6 +9,7 @@ import type { Sources } from './source-files.ts';
 const CODE = /^SUTRA(?:\.[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)*){1,3}$/;
 /** What looks like a code, well-formed or not; setting keys and the like are lower case. */
 const CODE_LIKE = /^SUTRA\./;
+const CODE_IN_SQL = /(?<=')SUTRA(?:\.[A-Z0-9_]+)+(?=')/g;
 const PRODUCT = /^(?:base|config|definitions|engine|channels|server|cli|worker|console)\//;
 
 interface CodeUse {
@@ -17,7 +18,7 @@ interface CodeUse {
   readonly line: number;
 }
 
-/** Every literal that is a code, outside the tables; and templates that would compose one. */
+/** Every literal that is a code, also in SQL, outside the tables; and templates that would compose one. */
 function findCodeUses(sources: Sources): CodeUse[] {
   const uses: CodeUse[] = [];
   for (const [path, text] of sources) {
@@ -26,6 +27,8 @@ function findCodeUses(sources: Sources): CodeUse[] {
         const isText = ts.isStringLiteralLike(node) || ts.isTemplateHead(node);
         if (isText && CODE_LIKE.test(node.text)) {
           uses.push({ code: node.text, path, line });
+        } else if (isText || ts.isTemplateMiddleOrTemplateTail(node)) {
+          for (const [code] of node.text.matchAll(CODE_IN_SQL)) uses.push({ code, path, line });
         }
       });
     }

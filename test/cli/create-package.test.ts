@@ -74,14 +74,14 @@ describe('a package that is created', () => {
         assert.equal(channels.get('requests')?.bind, 'POST /channels/orders/requests');
       });
 
-      it('lets a crash use an attempt on a channel that is added later', async () => {
+      it('lets a crash use no attempt, also on a channel that is added later', async () => {
         const { folder } = await create('orders', notation);
         await writeFile(join(folder, 'channels.yaml'), '  - { name: ship, transport: pull }\n', {
           flag: 'a',
         });
         const { model } = compilePackage(await readPackageFolder(folder));
         for (const name of ['checks', 'ship'])
-          assert.equal(contractTermsOf(model.channels.get(name)).lostLock, 'spends');
+          assert.equal(contractTermsOf(model.channels.get(name)).lostLock, 'free');
       });
 
       it('has nothing of the template left in it', async () => {

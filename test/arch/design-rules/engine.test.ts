@@ -49,7 +49,7 @@ for (const target of postgresqlOnly()) {
     it('design rule 2: A step is one commit', async () => {
       /** Groups the tables of an instance's rows by the transaction that wrote them. */
       const tablesByCommit = async (id) => {
-        const selects = ['instance', 'inbox', 'history', 'external_task', 'receipt'].map(
+        const selects = ['instance', 'inbox', 'history', 'external_task', 'task_attempt'].map(
           (table) =>
             `SELECT '${table}' AS name, xmin::text::bigint AS xid FROM ${table} WHERE ${table === 'instance' ? 'id' : 'instance_id'} = $1`,
         );
@@ -59,7 +59,7 @@ for (const target of postgresqlOnly()) {
       const id = await order(engine, { 'idempotency-key': 'one-commit' });
       assert.deepEqual(await tablesByCommit(id), ['external_task history inbox instance']);
       await engine.complete(await engine.fetchTask('work', LONG_LOCK), {}, { completionId: 'first' });
-      assert.deepEqual(await tablesByCommit(id), ['history inbox', 'history inbox instance receipt']);
+      assert.deepEqual(await tablesByCommit(id), ['history inbox', 'history inbox instance task_attempt']);
     });
 
     it('design rule 3: Replicas coordinate only through the database, and none leads', async () => {
@@ -129,7 +129,7 @@ for (const target of postgresqlOnly()) {
       await camunda(`${first.id}/failure`, { errorMessage: 'down', retries: 2, retryTimeout: 0 });
       const second = await engine.fetchTask('work', LONG_LOCK);
       assert.deepEqual([second.id, second.attempts, second.retries], [first.id, 2, 2]);
-      assert.equal((await engine.complete(first, {})).body.code, 'SUTRA.EXTERNAL_TASK.LOCK_HELD');
+      assert.equal((await engine.complete(first, {})).body.code, 'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT');
       assert.equal((await camunda(`${first.id}/complete`, {})).status, 204);
       assert.equal((await engine.instance(instanceId)).status, 'completed');
     });

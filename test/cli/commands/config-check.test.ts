@@ -17,7 +17,6 @@ describe('sutra config --check', () => {
       'sutra.ceilings.enforce',
       'sutra.external-task.outage-grace',
       'sutra.run.refuse-misplaced-jobs',
-      'sutra.compat.edition',
       'sutra.auth.oidc.outage-tolerance',
       'sutra.auth.mode',
     ]);

@@ -20,7 +20,7 @@ for (const target of anyDatabase()) {
 
     it('try every instance as scripts expect, and pause only when they are asked to', async () => {
       await engine.deploy(shop('broken'));
-      const ids = await begin(engine, 'broken', 60);
+      const ids = await begin(engine, 'broken', 60, { way: 'none' });
       const all = await run('instance retry --process broken --json');
       assert.deepEqual([all.code, all.stderr], [1, '']);
       assert.deepEqual(JSON.parse(all.stdout), {

@@ -438,7 +438,7 @@ function quoteFlowOf({ quoteFlow, quoteBody, quoteSchema, quoteStep }) {
 /** The package's own call changes with the inputs, which the applications' starts do not. */
 function refundCallerOf({ refundCaller, refundProcess, refundInputs = {} }) {
   const input = Object.fromEntries(
-    Object.entries(refundInputs).map(([name, type]) => [name, type === 'number' ? 5 : 'five']),
+    Object.entries(refundInputs).map(([name, type]) => [name, type === 'number' ? 5 : '="five"']),
   );
   return refundCaller === 'own flow' && { complaint: { steps: [{ flow: refundProcess, input }] } };
 }
