@@ -187,6 +187,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/store': {
     ours: [
       'base',
+      'definitions/model/connector.ts',
       'definitions/model/service-policy.ts',
       'definitions/model/user-task.ts',
       'definitions/model/task-contract.ts',
