@@ -322,7 +322,8 @@ export class TaskService {
   async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
     const { lockStatus, task } = await this.#explain(taskId);
     const { retries } = change;
-    if (task === undefined || retries === null) throw taskRefusal('LOCK_LOST', taskId);
+    const lacksLock = change.lockDurationMs !== null && task?.isLockCurrent !== true;
+    if (task === undefined || retries === null || lacksLock) throw taskRefusal('LOCK_LOST', taskId);
     if (
       lockStatus !== 'TERMINAL' ||
       retries === 0 ||

@@ -101,9 +101,9 @@ function Actions({ letter }: { letter: DeadLetter & Payload }) {
       : undefined;
   const replay = async ({ body }: FormValues): Promise<string> => {
     const correction = body === original ? {} : { body: jsonOf('The body', body) };
-    const { instanceId, duplicate, warnings = [] } = await post<RetriedLetter>(`${url}/replay`, correction);
+    const { instanceId, duplicate } = await post<RetriedLetter>(`${url}/replay`, correction);
     navigate(path`/console/${letter.kind === 'job' ? 'runs' : 'instances'}/${instanceId}`);
-    return [duplicate ? `This ${letter.kind} had already been accepted.` : 'Retried.', ...warnings].join(' ');
+    return duplicate ? `This ${letter.kind} had already been accepted.` : 'Retried.';
   };
   const discard = async (): Promise<string> => {
     await request('DELETE', url);

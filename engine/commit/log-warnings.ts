@@ -1,5 +1,6 @@
 /** Some events of a turn need a person's attention, so they are logged after its commit. */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
 import { cancellationWarnings } from '../turns/turn-preview.ts';
@@ -43,9 +44,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
         log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });
     } else if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
-      log.warn('call.outcome-unknown', { ...where, warning, ...detail });
+      log.warn('call.outcome-unknown', { ...where, warning, ...withKnownKey(detail) });
     } else if (event === 'undoSkipped') {
-      log.warn('call.undo-skipped', { ...where, warning: UNDO_SKIPPED, ...detail });
+      log.warn('call.undo-skipped', { ...where, warning: UNDO_SKIPPED, ...withKnownKey(detail) });
     } else if (event === 'wideLoop') {
       if (isNew(event)) log.warn('loop.too-wide', { ...where, warning: LOOP_TOO_WIDE, ...detail });
     } else if (event === 'joinStuck') {
@@ -121,4 +122,10 @@ function isFirst(log: Log, key: string): boolean {
   if (keys.size >= MAX_REMEMBERED) keys.clear();
   keys.add(key);
   return true;
+}
+
+/** An operator looks the call up at its service, which knows only the public form of its key. */
+function withKnownKey<Detail extends Readonly<Record<string, unknown>>>(detail: Detail): Detail {
+  const key = detail['idempotencyKey'];
+  return typeof key === 'string' ? { ...detail, idempotencyKey: publicKeyOf(key) } : detail;
 }

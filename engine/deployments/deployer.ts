@@ -46,7 +46,7 @@ import { requireCurrent } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { changedMeanings, requireAccepted } from './acceptance.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
-import { checkContracts, recordContracts } from './contract-versions.ts';
+import { activeBeside, checkContracts, recordContracts } from './contract-versions.ts';
 import { prepareStores, storeSetups } from './declared-stores.ts';
 import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
@@ -126,8 +126,9 @@ export class Deployer {
       versions: model.versions,
       sendsNotices: model.noticeChannel !== undefined,
     };
+    const active = await activeBeside(registry, model);
     const alongside: Alongside = async (connection) => {
-      await recordContracts(connection, model);
+      await recordContracts(connection, model, active);
       warnings.push(...(await seedServices(connection, model)));
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
@@ -188,10 +189,10 @@ export class Deployer {
 
   /** Refuses what storing the package would refuse, as far as that can be known without a write. */
   async #dryRun(model: PackageModel, warnings: Finding[], isNew: boolean): Promise<Deployed> {
-    const { database, access } = this.#options;
+    const { database, registry, access } = this.#options;
     storeSetups(access, model);
     if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
-    await checkContracts(database, model);
+    await checkContracts(database, model, await activeBeside(registry, model));
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
 

@@ -5,6 +5,7 @@
 import { withSortedKeys } from '../../definitions/data/formats/compile-schema.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
+import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
 import { contractDocumentOf } from '../../definitions/package/contract-document.ts';
 import { termsOf } from '../store/tasks/stored-terms.ts';
 
@@ -62,7 +63,8 @@ function fieldsOf({ model, channel: name, policy }: Standing): Record<string, un
   const channel = model?.channels.get(name);
   const declared = model &&
     channel && { ...contractDocumentOf(model, channel), ...channel.task, service: serviceOf(channel) };
-  return { ...declared, ...policy, ...termsOf(policy) };
+  // The database stores the terms in another order, and the defaults give the names theirs.
+  return { ...declared, ...policy, ...DEFAULT_TERMS, ...termsOf(policy) };
 }
 
 function comparableJson(value: unknown): string {

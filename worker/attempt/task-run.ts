@@ -13,8 +13,7 @@
  *   the worker's clock, for a limited time. The worker may also be cut off alone, so a handler that can see an abort is still
  *   aborted at that end. Any other cannot be stopped, and its lock is kept until it looks.
  * - A result that cannot reach an engine which otherwise answers becomes a failure with an unknown outcome.
- * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
- *   the stop.
+ * - The lock of an interrupted undoable task is kept while its handler finishes.
  * - If the engine does not know a report's route or one of its fields, the run is lost. No other report takes its place.
  * - Published values are sent before the report.
  * - `completed` means that the engine said so.
@@ -247,14 +246,11 @@ export class TaskRun implements Running {
 
   async #finish(given: Report): Promise<void> {
     const loss = this.#loss;
-    const stopSeen = this.#hasSeenStop;
-    const marks = {
-      ...(this.task.undoable === true && { stopSeen }),
-      ...(loss?.reason instanceof DeadlineError && this.#canSeeAbort && { timedOut: true }),
-    };
-    const report = given.call === 'complete' ? { ...given, fields: { ...given.fields, ...marks } } : given;
+    const hasTimedOut =
+      given.call === 'complete' && loss?.reason instanceof DeadlineError && this.#canSeeAbort;
+    const report = hasTimedOut ? { ...given, fields: { ...given.fields, timedOut: true } } : given;
     if (loss !== null && this.#isInterrupted) {
-      const judged = stopSeen ? afterSeenInterruption(this.task, report, this.#options.log) : report;
+      const judged = this.#hasSeenStop ? afterSeenInterruption(this.task, report, this.#options.log) : report;
       await this.#report(afterInterruption(judged, loss.reason), true);
     } else if (loss !== null && loss.code !== null) {
       if (loss.reason instanceof WithdrawnError && report.call !== 'failure')

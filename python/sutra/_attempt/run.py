@@ -354,8 +354,6 @@ class Run:
 
     async def _finish(self, report: Report) -> None:
         loss, has_seen_stop = self._reason, self._is_interrupted() and self._can_see_abort
-        if self.task.undoable and report.call == "complete":
-            report = Report(report.call, {**report.fields, "stopSeen": has_seen_stop})
         if isinstance(loss, DeadlineError) and self._can_see_abort and report.call == "complete":
             report = Report(report.call, {**report.fields, "timedOut": True})
         if loss is None and report.unlock_for is not None:
