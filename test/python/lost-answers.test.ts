@@ -28,7 +28,7 @@ for (const target of hasPython ? anyDatabase() : [])
     t.after(() => engine.stop());
     const variables = 'variables: { otp: { transient: true } }';
     await engine.deploy({
-      'package.yaml': "edition: 6\nlabels: { tenant: default, module: default, version: '1' }",
+      'package.yaml': "labels: { tenant: default, module: default, version: '1' }",
       'channels.yaml': 'channels: [{ name: pay, transport: http, bind: POST /pay, ack-mode: on-persist }]',
       'flows/pay.yaml': `${variables}\nsteps: [{ start: pay, merge: true }]`,
       'flows/direct.yaml': `${variables}\nsteps: [{ end: done }]`,

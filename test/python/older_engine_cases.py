@@ -170,7 +170,6 @@ class OlderEngineTest(unittest.TestCase):
 
     def test_a_worker_does_not_report_in_another_way(self):
         for call, field, error in (
-            ("complete", "stopSeen", None),
             ("failure", "outcome", sutra.RetryableError("no", outcome="unknown")),
             ("unlock", "delay", sutra.RetryableError("busy", uses_attempt=False)),
         ):

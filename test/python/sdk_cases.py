@@ -45,9 +45,10 @@ class SdkTest(unittest.TestCase):
         self.work("double@1", lambda task, _: task.body * 2)
         job = self.client.enqueue("double@1", 2**70, idempotency_key="J-1", timeout=timedelta(minutes=1))
         self.assertEqual(self.client.wait_for_result(job), 2**71)
-        with self.assertLogs("sutra") as logs:
-            again = self.client.enqueue("double@1", 1, idempotency_key="J-1")
-        self.assertIn("SUTRA.RUN.INPUT_DIFFERS", logs.output[0])
+        with self.assertRaises(sutra.CallError) as refused:
+            self.client.enqueue("double@1", 1, idempotency_key="J-1")
+        self.assertEqual(refused.exception.code, "SUTRA.INBOUND.KEY_REUSED")
+        again = self.client.enqueue("double@1", 2**70, idempotency_key="J-1")
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
 

@@ -22,7 +22,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
     const scene = replicas(target);
 
     it('reports the handlers that a saga on another replica has told to stop', async (test) => {
-      const run = await Saga.begin(scene.a, [saga(LOOP)], { edition: null });
+      const run = await Saga.begin(scene.a, [saga(LOOP)]);
       let begunCount = 0;
       const handler = async ({ body }, { signal }) => {
         begunCount += 1;

@@ -173,14 +173,16 @@ describe('a failure', () => {
   const lost: PeerAct = (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.LOCK_LOST');
   const cut: PeerAct = ({ response }) => response.destroy();
 
-  it('whose answer was lost, and which ended the lock, is told as of unknown status', async () => {
+  it('whose answer was lost is repeated under its id, and a refusal then means that the lock is lost', async () => {
     await scene(
       { 'fetch-and-lock': handOut(task('t1')), failure: inTurn(cut, lost) },
       failing,
-      async ({ events }) => {
-        await events.until('failed');
-        const [failed] = events.payloads as readonly { status: string; retries: unknown }[];
-        assert.deepEqual([failed?.status, failed?.retries], ['UNKNOWN', null]);
+      async ({ peer, events }) => {
+        await events.until('lock-lost');
+        assert.deepEqual(
+          peer.callsOf('failure').map(({ body }) => body['completionId']),
+          ['t1-1', 't1-1'],
+        );
       },
     );
   });

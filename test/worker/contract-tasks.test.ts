@@ -1,4 +1,4 @@
-/** What a worker does for a task with a contract when answers are lost or refused. test/features/contracts/worker-sdk has the real engine. */
+/** What a worker does when answers are lost or refused. test/features/contracts/worker-sdk has the real engine. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { eventually } from '../support/eventually.ts';
@@ -10,7 +10,7 @@ import { nextEvent } from './watching.ts';
 const once = () => handOut(task('t1', { effect: 'once' }));
 const atCapacity = (call) => answer(call, 429, { code: 'SUTRA.INTAKE.CAPACITY' }, { 'retry-after': '3600' });
 
-describe('a task with a contract', () => {
+describe('a task with effect: once', () => {
   it('keeps its lock while its result awaits an answer, and sends the same bytes each time', async () => {
     let count = 0;
     const result = { toJSON: () => ({ count: (count += 1) }) };

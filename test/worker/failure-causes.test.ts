@@ -69,7 +69,7 @@ for (const target of anyDatabase()) {
         registered: { fail, forget: () => {} },
       });
       await engine.deploy({
-        'package.yaml': "edition: 5\nlabels: { tenant: acme, module: shop, version: '1' }",
+        'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
         'channels.yaml': 'channels: [{ name: work, transport: pull }]',
         'flows/forgetful.yaml':
           "steps: [{ call: work }, { id: b, call: work, output: b }, { call: 'registered:forget', output: c }]",

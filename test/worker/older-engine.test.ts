@@ -131,7 +131,6 @@ describe('a worker', () => {
     ));
 
   for (const [call, field, handler] of [
-    ['complete', 'stopSeen', done],
     ['failure', 'outcome', throwing({ outcome: 'unknown' })],
     ['unlock', 'delay', throwing({ usesAttempt: false })],
   ]) {

@@ -132,7 +132,9 @@ for (const target of testDatabases()) {
       const task = await begin('plain', { amount: 1 });
       const answer = await report(task, { variables: { amount: 2, deep: { why: ['x'] } } });
       accepted(answer);
-      assert.deepEqual(answer.body, {
+      const { receipt, ...rest } = answer.body;
+      assert.equal(receipt.status, 'completed');
+      assert.deepEqual(rest, {
         taskId: task.id,
         channel: 'plain-work',
         instanceId: task.instanceId,
@@ -188,8 +190,8 @@ for (const target of testDatabases()) {
       accepted(await report(first, { variables: { from: first.body['nr'] } }));
       const { variables } = await reviewed(first);
       assert.equal(variables['from'], first.body['nr']);
-      refused(await engine.complete(third, { ok: true }), 409, 'WITHDRAWN');
-      refused(await report(third), 409, 'WITHDRAWN');
+      refused(await report(third, { lockToken: undefined }), 409, 'WITHDRAWN');
+      assert.equal((await engine.complete(third, { ok: true })).body.status, 'IGNORED');
     });
 
     it('that nobody catches is accepted, fails the instance, and the call is made anew by a retry', async () => {
@@ -211,7 +213,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.ended(task.instanceId)).status, 'completed');
     });
 
-    it('for an instance that has failed elsewhere is refused for the time being, and accepted after the repair', async () => {
+    it('for an instance that has failed elsewhere is kept, and applied by the repair', async () => {
       const task = await begin('forked');
       const move = (from: string, to: string) =>
         engine.post(`/admin/instances/${task.instanceId}/move`, { moves: [{ from, to }] });
@@ -219,15 +221,9 @@ for (const target of testDatabases()) {
       await move('other', 'boom');
       const { failure } = await engine.ended(task.instanceId);
       assert.equal(failure?.elementId, 'boom');
-      const early = await report(task, { completionId: 'c' });
-      refused(early, 422, 'COMPLETION_REJECTED');
-      assert.deepEqual(
-        [early.body.attributes['causeCode'], early.body.attributes['retryable']],
-        ['SUTRA.INBOUND.INSTANCE_FAILED', true],
-      );
+      accepted(await report(task, { completionId: 'c' }));
       const moved = await move('boom', 'end');
       assert.equal(moved.status, 200, JSON.stringify(moved.body));
-      accepted(await report(task, { completionId: 'c' }));
       await reviewed(task);
     });
 
@@ -300,7 +296,8 @@ for (const target of testDatabases()) {
         ...{ workerId: 'worker-1', lockToken: task.lockToken, errorMessage: 'm', retryTimeout: 'PT1H' },
       });
       assert.equal(failed.status, 200);
-      refused(await report(task), 409, 'LOCK_LOST');
+      refused(await report(task), 409, 'COMPLETION_CONFLICT');
+      refused(await report(task, { lockToken: undefined }), 409, 'LOCK_LOST');
     });
 
     it('is refused when a field is wrong, and then nothing has happened', async () => {

@@ -10,7 +10,8 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
-import { reportFailure } from '../../support/task-calls.ts';
+import { eventually } from '../../support/eventually.ts';
+import { reportFailure, taskCalls } from '../../support/task-calls.ts';
 import { clearTasks, counted, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 import type { CountedDatabase } from './parked-tasks.ts';
 
@@ -66,6 +67,12 @@ for (const target of testDatabases()) {
         ...demand,
       };
       return dispatcher.fetch(whole, signal);
+    }
+
+    /** As the loop for lost locks does: end the attempt once its lock has expired, then tell the dispatcher. */
+    async function settleExpired(taskId: string): Promise<void> {
+      await eventually(async () => typeof (await taskCalls(real).settleLostLock(taskId)) !== 'string');
+      dispatcher.deferred('score', 0);
     }
 
     /** As the relay does: park what is in the outbox, then tell the dispatcher. */
@@ -327,10 +334,10 @@ for (const target of testDatabases()) {
 
     test('an expired lock wakes a waiting fetch, without polling', async () => {
       open();
-      await seedTasks(real);
+      const [id] = await seedTasks(real);
       assert.equal((await fetch({ lockDurationMs: 300 })).length, 1);
       const startedAt = performance.now();
-      const [again] = await fetch();
+      const [[again]] = await Promise.all([fetch(), settleExpired(id)]);
       assert.equal(again?.generation, 2);
       assert.ok(performance.now() - startedAt < 5_000, `${performance.now() - startedAt} ms`);
       assert.ok(claims() <= 3, `${claims()} claims`);
@@ -462,7 +469,7 @@ for (const target of testDatabases()) {
 
     test('a lock lost in a crashed claim is a lock that expires', async () => {
       open();
-      await seedTasks(real);
+      const [id] = await seedTasks(real);
       const crash = new Error('the answer was lost');
       view.before = async (name) => {
         if (name !== 'fetch_and_lock') return;
@@ -476,6 +483,7 @@ for (const target of testDatabases()) {
       };
       await assert.rejects(fetch(), crash);
       view.failure = null;
+      await settleExpired(id);
       assert.equal((await fetch())[0]?.generation, 2);
     });
 

@@ -104,7 +104,10 @@ for (const target of testDatabases()) {
             409,
             'LOCK_LOST',
             {},
-            (task) => change(task, `visible_at = now() - interval '1 second'`),
+            async (task) => {
+              await change(task, `visible_at = now() - interval '1 second'`);
+              await eventually(async () => (await shown(task)).lastError);
+            },
           ],
           ['after it was given back', 409, 'LOCK_LOST', {}, (task) => tell(task, 'unlock')],
           [
@@ -223,7 +226,8 @@ for (const target of testDatabases()) {
         'bpmn-error': { errorCode: 'X' },
       };
       for (const [verb, fields] of Object.entries(calls)) {
-        const answer = await tell(task, verb, { ...fields, lockToken });
+        // A report with the token would get a receipt instead.
+        const answer = await tell(task, verb, { ...fields, ...(verb in verbs && { lockToken }) });
         refused(answer, 409, 'WITHDRAWN');
         assert.equal(answer.body.attributes['cancelRequested'], true, verb);
       }

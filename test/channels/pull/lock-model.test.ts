@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
 import { simpleOrder } from '../../support/packages.ts';
 import { clearTasks, query, seedTasks } from './parked-tasks.ts';
 
@@ -59,6 +60,8 @@ const steps = fc.array(
   { minLength: 5, maxLength: 40 },
 );
 
+const SETTLED = 'SELECT FROM external_task WHERE id = $1::uuid AND lock_owner IS NULL';
+
 const bodies: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   'extend-lock': { lockDuration: LONG },
   unlock: {},
@@ -91,6 +94,9 @@ for (const target of testDatabases()) {
         new Map<string, Held>(),
       ];
 
+      /** The report that has ended each lock, by its token. */
+      const reports = new Map<string, Verb>();
+
       const fetch = async (worker: number): Promise<void> => {
         const tasks = await engine.fetchTasks('work', {
           workerId: names[worker],
@@ -112,9 +118,13 @@ for (const target of testDatabases()) {
 
       const expected = (task: Modelled, worker: number, token: string | null, verb: Verb): string => {
         const isHolder = names[task.holder ?? 0] === names[worker];
-        // Its own completion, repeated: the answer says so.
-        if (task.state === 'completed') return verb === 'complete' && isHolder ? 'OK' : 'NOT_FOUND';
-        if (task.state === 'withdrawn') return 'WITHDRAWN';
+        const isReport = verb === 'complete' || verb === 'failure';
+        const earlier = isReport ? reports.get(token) : undefined;
+        if (earlier !== undefined) return earlier === verb ? 'REPEATED' : 'COMPLETION_CONFLICT';
+        if (task.state === 'completed')
+          return verb === 'complete' && isHolder && token === null ? 'DUPLICATE' : 'NOT_FOUND';
+        if (task.state === 'withdrawn')
+          return isReport && token !== null && token === task.token ? 'IGNORED' : 'WITHDRAWN';
         if (task.state === 'terminal') return 'TERMINAL';
         if (task.state === 'free') return 'LOCK_LOST';
         if (!isHolder) return 'LOCK_HELD';
@@ -130,15 +140,20 @@ for (const target of testDatabases()) {
           ...bodies[verb],
         });
         const said = answer.status === 200 ? 'OK' : answer.body.code.split('.').at(-1);
-        assert.equal(said, wanted, `${verb} of ${JSON.stringify(task)}`);
-        if (said !== 'OK') return;
+        const isTaken = ['REPEATED', 'DUPLICATE', 'IGNORED'].includes(wanted);
+        assert.equal(said, isTaken ? 'OK' : wanted, `${verb} of ${JSON.stringify(task)}`);
+        if (wanted === 'DUPLICATE') assert.equal(answer.body.outcome, 'DUPLICATE');
+        if (wanted === 'IGNORED') assert.equal(answer.body.receipt.status, 'ignored');
+        else if (wanted !== 'OK') return;
+        if (verb === 'complete' || verb === 'failure') reports.set(task.token, verb);
+        if (wanted === 'IGNORED') return;
         if (verb === 'failure') {
           task.retries -= 1;
           task.state = task.retries === 0 ? 'terminal' : 'free';
         } else if (verb === 'unlock') {
           task.state = 'free';
         } else if (verb === 'complete') {
-          assert.equal(answer.body.outcome, task.state === 'completed' ? 'DUPLICATE' : 'ACCEPTED');
+          assert.equal(answer.body.outcome, 'ACCEPTED');
           task.state = 'completed';
         }
       };
@@ -156,11 +171,14 @@ for (const target of testDatabases()) {
             `UPDATE external_task SET visible_at = now() - interval '1 second' WHERE id = $1::uuid`,
             [id],
           );
+          await eventually(async () => (await query(database, SETTLED, [id])).length > 0);
           task.state = 'free';
         } else if (step.verb === 'discard') {
           const { status } = await engine.call('DELETE', `/admin/external-tasks/${id}`);
           const isGone = task.state === 'completed';
           assert.equal(status, isGone ? 404 : task.state === 'withdrawn' ? 409 : 200);
+          // Only a lock that the withdrawal has revoked may still report.
+          if (task.state === 'free' || task.state === 'terminal') task.token = null;
           if (!isGone) task.state = 'withdrawn';
         } else {
           await tell(step, id, task);

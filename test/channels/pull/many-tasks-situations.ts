@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import type { TaskAnswer, TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 import { query } from './parked-tasks.ts';
 
@@ -92,9 +93,15 @@ const completeWith =
   (engine: TestEngine, task: TaskAnswer): Promise<unknown> =>
     engine.complete(task, result, more);
 
+/** Waits until the engine has ended the attempt, so that the task no longer changes by itself. */
+async function loseLock(engine: TestEngine, task: TaskAnswer): Promise<void> {
+  await change(`visible_at = now() - interval '1 second'`)(engine, task);
+  await eventually(async () => (await engine.get(`/sutra/external-tasks/${task.id}`)).body.lastError);
+}
+
 /** What does not depend on what the worker says: the verdict is the same for a completion and a failure. */
 const lockSituations = (said: Fields): Readonly<Record<string, Situation>> => ({
-  LOCK_LOST: order(() => said, change(`visible_at = now() - interval '1 second'`)),
+  LOCK_LOST: order(() => said, loseLock),
   LOCK_HELD: order(() => said, change(`lock_owner = 'other'`)),
   LOCK_HELD_BY_TOKEN: order(() => ({ ...said, lockToken: 'of an earlier lock' })),
   WITHDRAWN: order(() => said, cancel),
@@ -162,6 +169,8 @@ const TABLES = [
    FROM external_task WHERE instance_id = ANY ($1::uuid[])`,
   `SELECT task_id, generation, completion_id, outcome, lock_owner, encode(body_hash, 'hex') AS hash, channel, instance_id
    FROM receipt WHERE instance_id = ANY ($1::uuid[])`,
+  `SELECT task_id, generation, completion_id, status, lock_owner, encode(body_hash, 'hex') AS hash, channel, instance_id
+   FROM task_attempt WHERE instance_id = ANY ($1::uuid[])`,
   'SELECT id, status, turn FROM instance WHERE id = ANY ($1::uuid[])',
   `SELECT kind, instance_id, subject_id, code, message, resolved_at IS NULL AS is_open
    FROM incident WHERE instance_id = ANY ($1::uuid[])`,

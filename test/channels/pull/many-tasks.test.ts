@@ -80,7 +80,7 @@ for (const target of testDatabases()) {
         'of one instance each',
         100,
         () => Promise.all(Array.from({ length: 100 }, () => engine.post('/channels/orders', {}))),
-        ['confirm_calls', 'write_later_turns'],
+        ['confirm_calls', 'write_later_turns', 'insert_attempts'],
       ],
       [
         'of one instance',
@@ -91,9 +91,11 @@ for (const target of testDatabases()) {
           'lock_tasks_for_completion',
           'find_inbox_rows',
           'lock_instances_of_tasks',
+          'find_receipts',
           'read_parts',
           'write_later_turns',
           'delete_all_parts',
+          'insert_attempts',
         ],
       ],
     ];
@@ -118,7 +120,7 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('fail in one statement, and one more for what is refused', async () => {
+    it('fail in one statement, after their rows and receipts were read', async () => {
       await Promise.all(Array.from({ length: 50 }, () => engine.post('/channels/orders', {})));
       const tasks: { id: string; instanceId: string }[] = [];
       while (tasks.length < 50) tasks.push(...(await engine.fetchTasks('work', { lockDuration: 'PT1H' })));
@@ -132,7 +134,7 @@ for (const target of testDatabases()) {
         verdicts.map(verdictOf),
         entries.map((_, index) => (index % 10 === 0 ? 'LOCK_HELD' : 'TERMINAL')),
       );
-      assert.deepEqual(statements, ['end_attempts', 'read_tasks']);
+      assert.deepEqual(statements, ['read_tasks', 'find_receipts', 'end_attempts']);
     });
 
     for (const call of ['complete', 'failure'] as const) {
@@ -168,7 +170,7 @@ for (const target of testDatabases()) {
               const answers = await act(engine, call, entries);
               return [
                 named(
-                  answers.map((answer) => JSON.stringify(answer)),
+                  answers.map((answer) => JSON.stringify(answer).replace(/"acceptedAt":"[^"]+",/, '')),
                   entries,
                 ),
                 await stateOf(engine, entries),

@@ -17,7 +17,7 @@ import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 const MINUTE_MS = 60_000;
 const limits = {
   defaultLockDurationMs: 30_000,
-  maxAttempts: null,
+  maxAttempts: 20,
   maxLockDurationMs: 60 * MINUTE_MS,
   maxAsyncResponseTimeoutMs: 30_000,
   maxTasks: 100,
@@ -105,14 +105,16 @@ for (const target of testDatabases()) {
       return task;
     }
 
-    test('one fetch ends the attempts of expired locks, and gets those tasks in their places among the others', async () => {
+    test('a fetch passes an expired lock, and gets its task once that attempt has been ended', async () => {
       const ids = await seedTasks(database, { count: 3 });
       const lock = `lock_owner = 'dead', lock_token_hash = '\\x01', locked_at = created_at, generation = 1`;
       await query(database, `UPDATE external_task SET ${lock}, last_error = 'said' WHERE id = $1`, [ids[1]]);
-      const fetched = (await fetch({ maxTasks: 5 })).map(({ id }) => id);
-      assert.deepEqual(fetched, ids.toSorted());
+      const fetchIds = async () => (await fetch({ maxTasks: 5 })).map(({ id }) => id);
+      assert.deepEqual(await fetchIds(), [ids[0], ids[2]]);
+      await pull.tasks.settleLostLock(ids[1]);
+      assert.deepEqual(await fetchIds(), [ids[1]]);
       const text = 'SELECT lost_locks, generation, last_error FROM external_task WHERE id = $1';
-      const after = { lost_locks: 1, generation: 2, last_error: 'said' };
+      const after = { lost_locks: 1, generation: 2, last_error: 'its lock ran out without an outcome' };
       assert.deepEqual(await query(database, text, [ids[1]]), [after]);
     });
 
@@ -143,6 +145,7 @@ for (const target of testDatabases()) {
         attempts: 1,
         retries: 3,
         priority: 0,
+        effect: 'unknown',
         body: { n: 1 },
       });
       assert.match(String(instanceId), /^[0-9a-f-]{36}$/);
@@ -405,11 +408,12 @@ for (const target of testDatabases()) {
     describe('a failure', () => {
       test('spends a retry and says what is left', async () => {
         const task = await lockedTask();
-        const answer = await calls.fail(task.id, {
+        const { receipt, ...answer } = await calls.fail(task.id, {
           workerId: 'w',
           lockToken: task.lockToken,
           errorMessage: 'x',
         });
+        assert.equal(receipt.status, 'failed');
         assert.deepEqual(answer, {
           taskId: task.id,
           channel: 'score',

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { DEFAULT_TERMS } from '../../../definitions/model/task-contract.ts';
 import { boundedText } from '../../../engine/tasks/failure-text.ts';
 import { encodeFetchAnswer } from '../../../server/api/rest/tasks/task-json.ts';
 
@@ -27,7 +28,7 @@ function taskOf(contentType: string, body: Uint8Array): LockedTask {
     lockMs: 1,
     createdAt: new Date(0),
     deadline: null,
-    terms: null,
+    terms: DEFAULT_TERMS,
     policy: {},
     lockToken: 'secret',
     tokenHash: new Uint8Array(32),

@@ -190,7 +190,7 @@ for (const target of anyDatabase()) {
         idempotencyKey: 'j',
         replace: { key: 'other' },
       });
-      assert.equal(other.body.warnings[0].code, 'SUTRA.RUN.INPUT_DIFFERS');
+      assert.equal(refusalOf(other), '422 SUTRA.INBOUND.KEY_REUSED');
       await assert.rejects(add('wrong', 1, { ...AT_ONCE, debounce: { key: KEY } }), /beside debounce/);
       await assert.rejects(cancelWaitingJob(client, 'wrong', KEY, AT_ONCE), /has no option "delay"/);
       await assert.rejects(moveWaitingJob(client, 'wrong', KEY, {}), /either a delay or runAt/);
@@ -224,61 +224,50 @@ for (const target of anyDatabase()) {
       assert.equal((await client.getStep(later)).status, 'WAITING');
     });
 
-    for (const edition of [5, 6])
-      it(`notices a debounced job that is repeated after its run was purged, or replayed, in edition ${edition}`, async () => {
-        const place = { tenant: 'default', module: `edition-${edition}`, channel: `debounced-${edition}` };
-        await engine.deploy({
-          'package.yaml': `{ edition: ${edition}, labels: { tenant: default, module: ${place.module}, version: '1' } }`,
-          'channels.yaml': `channels: [{ name: ${place.channel}, transport: pull, task: {} }]`,
-        });
-        const job = { channel: place.channel, input: 1, delay: 'PT1H', debounce: { key: KEY } };
-        const send = async (idempotencyKey) => {
-          const { status, body } = await engine.post('/sutra/jobs', { ...place, ...job, idempotencyKey });
-          return [status, body.code ?? body.warnings?.[0].code].join(' ').trim();
-        };
-        assert.deepEqual([await send('a'), await send('b'), await send('a')], ['201', '201', '200']);
-        const rekeyed = { ...place, ...job, debounce: { key: 'other' }, idempotencyKey: 'b' };
-        assert.match(
-          JSON.stringify((await engine.post('/sutra/jobs', rekeyed)).body),
-          edition === 6 ? /KEY_REUSED/ : /INPUT_DIFFERS/,
-        );
-        const latest = (await engine.post('/sutra/jobs', { ...place, ...job, idempotencyKey: 'b' })).body;
-        await database.transaction((transaction) => purgeEndedRuns(transaction, 0, 10_000));
-        assert.equal(await send('a'), `${edition === 6 ? 409 : 201} SUTRA.RUN.OUTDATED`);
-
-        const sql = async (text, ...values) => (await database.knex.raw(text, values)).rows[0];
-        await sql(`SELECT sutra_grant(current_user::text, 'job', ?)`, Object.values(place).join('/'));
-        const replay = async (body) => {
-          const { id } = await sql(
-            `SELECT sutra_enqueue(?, 'default', ?) AS id`,
-            JSON.stringify({ ...body, delay: 'soon' }),
-            place.module,
-          );
-          await eventually(() => sql('SELECT id FROM dead_letter WHERE id = ?', id));
-          const answer = await engine.post(`/admin/dead-letters/${id}/replay`, { body });
-          await engine.post(`/admin/dead-letters/${id}/discard`, {});
-          return `${answer.status} ${answer.body.code ?? answer.body.warnings ?? ''}`;
-        };
-        const cancelled = await engine.post('/sutra/jobs/cancel', {
-          ...place,
-          key: KEY,
-          idempotencyKey: 'c',
-        });
-        assert.deepEqual([cancelled.body.outcome, cancelled.body.job.id], ['CANCELLED', latest.id]);
-        assert.match(
-          await replay(job),
-          edition === 6 ? /^409 SUTRA.RUN.OUTDATED/ : /^200 .*has replaced none/,
-        );
-        assert.equal(await replay({ ...job, debounce: { key: 'free' } }), '200 ');
-        assert.equal(engine.log.lines.filter((line) => line.includes('job.outdated')).length, 2);
-        const plain = { channel: place.channel, input: 10, delay: 'PT1H', idempotencyKey: 'plain' };
-        await engine.post('/sutra/jobs', { ...place, ...plain });
-        assert.equal(await replay(plain), '200 ');
-        assert.match(
-          await replay({ ...plain, input: 999 }),
-          edition === 6 ? /^422 .*KEY_REUSED/ : /^200 .*no job was added/,
-        );
+    it('refuses a debounced job that is repeated after its run was purged, or replayed', async () => {
+      const place = { tenant: 'default', module: 'debouncing', channel: 'debounced-late' };
+      await engine.deploy({
+        'package.yaml': `{ labels: { tenant: default, module: ${place.module}, version: '1' } }`,
+        'channels.yaml': `channels: [{ name: ${place.channel}, transport: pull, task: {} }]`,
       });
+      const job = { channel: place.channel, input: 1, delay: 'PT1H', debounce: { key: KEY } };
+      const send = async (idempotencyKey) => {
+        const { status, body } = await engine.post('/sutra/jobs', { ...place, ...job, idempotencyKey });
+        return [status, body.code].join(' ').trim();
+      };
+      assert.deepEqual([await send('a'), await send('b'), await send('a')], ['201', '201', '200']);
+      const rekeyed = { ...place, ...job, debounce: { key: 'other' }, idempotencyKey: 'b' };
+      assert.match(JSON.stringify((await engine.post('/sutra/jobs', rekeyed)).body), /KEY_REUSED/);
+      const latest = (await engine.post('/sutra/jobs', { ...place, ...job, idempotencyKey: 'b' })).body;
+      await database.transaction((transaction) => purgeEndedRuns(transaction, 0, 10_000));
+      assert.equal(await send('a'), '409 SUTRA.RUN.OUTDATED');
+
+      const sql = async (text, ...values) => (await database.knex.raw(text, values)).rows[0];
+      await sql(`SELECT sutra_grant(current_user::text, 'job', ?)`, Object.values(place).join('/'));
+      const replay = async (body) => {
+        const { id } = await sql(
+          `SELECT sutra_enqueue(?, 'default', ?) AS id`,
+          JSON.stringify({ ...body, delay: 'soon' }),
+          place.module,
+        );
+        await eventually(() => sql('SELECT id FROM dead_letter WHERE id = ?', id));
+        const answer = await engine.post(`/admin/dead-letters/${id}/replay`, { body });
+        await engine.post(`/admin/dead-letters/${id}/discard`, {});
+        return `${answer.status} ${answer.body.code ?? ''}`;
+      };
+      const cancelled = await engine.post('/sutra/jobs/cancel', {
+        ...place,
+        key: KEY,
+        idempotencyKey: 'c',
+      });
+      assert.deepEqual([cancelled.body.outcome, cancelled.body.job.id], ['CANCELLED', latest.id]);
+      assert.match(await replay(job), /^409 SUTRA.RUN.OUTDATED/);
+      assert.equal(await replay({ ...job, debounce: { key: 'free' } }), '200 ');
+      const plain = { channel: place.channel, input: 10, delay: 'PT1H', idempotencyKey: 'plain' };
+      await engine.post('/sutra/jobs', { ...place, ...plain });
+      assert.equal(await replay(plain), '200 ');
+      assert.match(await replay({ ...plain, input: 999 }), /^422 .*KEY_REUSED/);
+    });
 
     if (!isShared) return;
 

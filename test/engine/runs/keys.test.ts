@@ -122,7 +122,7 @@ for (const target of testDatabases()) {
       const id = await steps.add('own-key', { idempotencyKey: 'k' });
       assert.equal((await engine.fetchTask('own-key')).idempotencyKey, 'k');
       const { body } = await steps.enqueue('c', { idempotencyKey: 'k' });
-      assert.deepEqual([body.id, body.warnings[0].code], [id, 'SUTRA.RUN.INPUT_DIFFERS']);
+      assert.deepEqual([body.attributes.stepId, body.code], [id, 'SUTRA.INBOUND.KEY_REUSED']);
     });
 
     it('finds the jobs that 0.2.0 and 0.3.0 stored for a request with a header', async () => {
@@ -137,14 +137,15 @@ for (const target of testDatabases()) {
       }
     });
 
-    it('warns of a repeated key with another input, also after the job has succeeded', async (t) => {
-      const warned = t.mock.method(console, 'error', () => {});
+    it('refuses a repeated key with another input, also after the job has succeeded', async () => {
       const add = (input) => client.enqueue('pay', input, { idempotencyKey: 'p' });
       const job = await add({ to: 'a', cents: 1 });
       await succeed(engine, 'pay');
       assert.deepEqual(await add({ cents: 1, to: 'a' }), { ...job, duplicate: true });
-      assert.equal((await add({ to: 'a', cents: 2 })).id, job.id);
-      assert.match(warned.mock.calls[0].arguments[0], /INPUT_DIFFERS: no job was added on "pay"/);
+      await assert.rejects(add({ to: 'a', cents: 2 }), {
+        code: 'SUTRA.INBOUND.KEY_REUSED',
+        message: /no job was added on "pay"/,
+      });
     });
 
     it('is refused a message whose headers have a key that cannot be used', async () => {

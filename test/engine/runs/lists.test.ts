@@ -15,7 +15,7 @@ const JOBS = [
   ['b', { input: 'text' }, 'SUTRA.RUN.INPUT_INVALID'],
   ['b', { retry: 2, timeout: 'PT1H' }, 201],
   ['a', { input: { y: 2, x: 1 } }, 200],
-  ['a', { input: { x: 3 } }, 200],
+  ['a', { input: { x: 3 } }, 'SUTRA.INBOUND.KEY_REUSED'],
   ['c', { idempotencyKey: 'b' }, 200],
   ['d', { colour: 'red' }, 'SUTRA.HTTP.FIELD_UNKNOWN'],
   ['e', { delay: 'PT1H' }, 201],

@@ -56,7 +56,7 @@ for (const target of postgresqlOnly()) {
       t.mock.method(console, 'error', () => {});
       const deploy = (version, task, channel) =>
         engine.deploy({
-          'package.yaml': `labels: { tenant: south, module: bank, version: '${version}' }\nedition: 5`,
+          'package.yaml': `labels: { tenant: south, module: bank, version: '${version}' }`,
           'channels.yaml': `defaults: { task: ${task} }\nchannels: [{ name: ${channel}, transport: pull }]`,
         });
       const client = clientOf({ tenant: 'south', module: 'bank' });

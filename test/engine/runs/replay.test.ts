@@ -19,7 +19,7 @@ const shop = (module: string, version: string, task = 'effect: idempotent') => (
   - { name: ${module}@${version}, transport: pull, codec: 'urn:result', task: { ${task} } }
   - { name: hook, transport: local }`,
   'schemas/result/default.json': JSON.stringify(requiring(`v${version}`)),
-  [`flows/${module}.yaml`]: `variables: { card: { sensitive: true } }\nsteps: [{ call: ${module}@${version}, id: pay, input: { card: =card } }]`,
+  [`flows/${module}.yaml`]: `variables: { card: { sensitive: true } }\nsteps: [{ call: ${module}@${version}, id: pay, input: { card: =card }, output: answer }]`,
 });
 
 for (const target of testDatabases()) {
@@ -173,7 +173,7 @@ for (const target of testDatabases()) {
         'package.yaml': 'labels: { tenant: default, module: mail, version: "1" }',
         'channels.yaml':
           'channels: [{ name: mail, transport: pull, task: { priority: payload.rank, fairness-key: payload.to } }]',
-        'flows/mail.yaml': 'steps: [{ call: mail, id: send, input: { rank: 0, to: nobody } }]',
+        'flows/mail.yaml': `steps: [{ call: mail, id: send, input: { rank: 0, to: '="nobody"' } }]`,
       });
       const run = await TestRun.create(engine, { module: 'mail' });
       for (const input of [{ rank: 0 }, { to: 'a' }])
@@ -315,7 +315,7 @@ for (const target of testDatabases()) {
         assert.equal((await engine.complete(upgraded, { v1: true })).status, 422);
         assert.equal((await engine.complete(upgraded, { v2: true })).status, 200);
         const { status, variables, deploymentId } = await engine.instance(instanceId);
-        assert.deepEqual([status, variables.v2, deploymentId], ['completed', true, old]);
+        assert.deepEqual([status, variables.answer.v2, deploymentId], ['completed', true, old]);
         const { entries } = (await engine.get(`/sutra/instances/${instanceId}/history`)).body;
         assert.deepEqual(
           entries

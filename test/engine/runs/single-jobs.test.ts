@@ -66,8 +66,8 @@ for (const target of anyDatabase()) {
       assert.equal(await run.statuses(), 'SUCCEEDED SUCCEEDED');
       const again = await addAlone(engine, { channel: 'mail', idempotencyKey: 'A-1', input: 8 });
       assert.deepEqual(
-        [again.status, again.body.id, again.body.warnings[0].code],
-        [200, body.id, 'SUTRA.RUN.INPUT_DIFFERS'],
+        [again.status, again.body.attributes.stepId, again.body.code],
+        [422, body.id, 'SUTRA.INBOUND.KEY_REUSED'],
       );
     });
 

@@ -42,7 +42,10 @@ for (const target of testDatabases()) {
       assert.deepEqual(await columnsWithCanary(database), []);
       assert.equal((await engine.complete(task, { sent: CANARY })).status, 200);
       assert.equal(refusalOf(await run.enqueue('mail@1')), '409 SUTRA.RUN.FINISHED');
-      assert.equal((await run.enqueue('mail@1', { idempotencyKey: 'order 7' })).body.id, id);
+      assert.equal(
+        (await run.enqueue('mail@1', { idempotencyKey: 'order 7', input: { to: CANARY } })).body.id,
+        id,
+      );
       assert.equal(refusalOf(await run.post('cancel')), '409 SUTRA.RUN.ENDED');
       assert.equal(refusalOf(await run.post(`steps/${id}/cancel`)), '409 SUTRA.RUN.ENDED');
     });

@@ -143,7 +143,7 @@ print(job.run_id, job.id)`;
       };
       const job = await client.enqueue('idle', {}, { idempotencyKey: key });
       assert.deepEqual(await post('/sutra/runs', `idle ${key}`, { name: 'idle' }), [200, job.runId]);
-      const [steps, step] = [`/sutra/runs/${job.runId}/steps`, { channel: 'idle', input: 1 }];
+      const [steps, step] = [`/sutra/runs/${job.runId}/steps`, { channel: 'idle', input: {} }];
       assert.deepEqual(await post(steps, key, step), [200, job.id]);
       assert.deepEqual(await post(steps, `${key}x`, { ...step, idempotencyKey: key }), [200, job.id]);
       // A header that is too long for a key names another job, which the finished run does not take.

@@ -35,7 +35,7 @@ for (const target of testDatabases()) {
     after(() => database.close());
 
     const deploy = (id: string, module: string, files = [file('package.yaml', id)]): Promise<boolean> =>
-      insertDeployment(database, { id, tenant: 'acme', module, version: '1', edition: 2, files });
+      insertDeployment(database, { id, tenant: 'acme', module, version: '1', files });
 
     const insertInstance = (deploymentId: string): Promise<unknown> =>
       database.run(

@@ -98,7 +98,6 @@ export const doors = {
       call('tasks/fail', { lease: proof, error: { completion_id: id, code: 'BUSY', outcome } });
     return {
       hasToken: true,
-      isStrict: true,
       post,
       async take() {
         const claim = () => post('tasks/claim', { worker_id: worker.id, limit: 1 });

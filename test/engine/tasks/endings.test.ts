@@ -76,7 +76,7 @@ for (const target of anyDatabase()) {
       for (const terms of Object.keys(TERMS)) {
         it(`through ${doorName}, for a task that is ${terms}`, async () => {
           const { stage, door, start } = await scene.open(doorName, terms);
-          const hasReceipt = door.hasToken === true && (terms !== 'plain' || door.isStrict === true);
+          const hasReceipt = door.hasToken === true;
           const stale = terms === 'once' ? 'TERMINAL exhausted' : 'LOCK_LOST lost';
           const [answers, wanted] = [{}, {}];
           for (const [name, { verb, before, isSecondAttempt, expected }] of Object.entries(endings)) {

@@ -5,7 +5,6 @@ import fc from 'fast-check';
 import { replicas } from '../../channels/pull/streams/scene.ts';
 import { Stage } from '../../features/contracts/stage.ts';
 import { anyDatabase } from '../../support/database.ts';
-import { eventually } from '../../support/eventually.ts';
 import { shown } from './doors.ts';
 
 const RETRIES = 2;
@@ -31,7 +30,7 @@ const CODES = {
 class Model {
   state = 'open';
   retries = RETRIES;
-  /** Each has the report that ended it, if that got a receipt. */
+  /** Each has the report that ended it, if one did. */
   locks = [];
 
   constructor(terms) {
@@ -46,10 +45,10 @@ class Model {
     const repeated = name in REPORTS ? this.#repeated(lock, name) : null;
     if (repeated !== null) return repeated;
     if (this.state !== 'locked' || lock !== this.locks.at(-1)) return this.#refusal(CODES[this.state]);
-    if (name in REPORTS && (this.terms !== 'plain' || name === 'codedFailure')) lock.receipt = name;
+    if (name in REPORTS) lock.receipt = name;
     if (name === 'unlock') this.state = 'open';
     else if (name.endsWith('ailure')) this.#spend(this.terms === 'once' && name === 'failure');
-    else if (name !== 'heartbeat') [this.state, this.result] = ['done', { name, workerId: lock.workerId }];
+    else if (name !== 'heartbeat') this.state = 'done';
     return 'ok';
   }
 
@@ -59,17 +58,14 @@ class Model {
   }
 
   cancel() {
-    if (this.state === 'locked' && this.terms !== 'plain') this.locks.at(-1).isRevoked = true;
+    if (this.state === 'locked') this.locks.at(-1).isRevoked = true;
     if (!this.isGone) this.state = 'withdrawn';
   }
 
   #repeated(lock, name) {
-    const compared = (earlier) => (earlier === name ? 'ok' : this.#refusal('COMPLETION_CONFLICT'));
     if (lock.isRevoked) lock.receipt ??= name;
-    if (lock.receipt && (this.terms !== 'plain' || name === 'codedFailure' || this.isGone))
-      return compared(lock.receipt);
-    const isOwn = this.terms === 'plain' && this.result?.workerId === lock.workerId;
-    return isOwn && name.endsWith('esult') ? compared(this.result.name) : null;
+    if (lock.receipt === undefined) return null;
+    return lock.receipt === name ? 'ok' : this.#refusal('COMPLETION_CONFLICT');
   }
 
   #spend(isUnknown) {
@@ -119,11 +115,7 @@ async function play(stage, model, { name, age }, id) {
     const { body } = await stage.call(lock.task, verb, { ...fields, workerId: lock.workerId });
     assert.equal(shown(body), model.call(lock, name));
   } else if (name === 'expire' && model.state === 'locked') {
-    if (model.terms !== 'plain') await stage.lose(task, { workerId });
-    else await stage.call(task, 'extend-lock', { workerId, lockDuration: 'PT0.001S' });
-    await eventually(
-      async () => (await stage.call(task, 'progress', { workerId, progress: 1 })).status === 409,
-    );
+    await stage.lose(task, { workerId });
     model.expire();
   } else if (name === 'rearm') {
     const { status } = await stage.admin(task, 'retries', { retries: RETRIES });

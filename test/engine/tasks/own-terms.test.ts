@@ -14,7 +14,7 @@ for (const target of anyDatabase()) {
   describe(`a task on ${target.name}`, () => {
     const deploy = stages(target, { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' });
 
-    it('keeps its own terms when no live deployment has a contract', async () => {
+    it('keeps its own terms when no live deployment states them', async () => {
       const stage = await deploy({ a: { timeout: 'PT10M', 'lost-lock': 'spends', 'retry-timeout': 'PT0S' } });
       const { engine } = stage;
       const id = await stage.start();

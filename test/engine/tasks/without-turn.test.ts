@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
-import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import { clearTasks, counted, query, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
 import { failureCall, taskCalls } from '../../support/task-calls.ts';
@@ -29,17 +28,13 @@ for (const target of testDatabases()) {
       await clearTasks(real);
     });
 
-    /** @param isRemembered this replica has handed them out */
-    async function lockedTasks(count, isRemembered) {
+    async function lockedTasks(count) {
       const ids = await seedTasks(real, { count });
       await query(
         real,
         `UPDATE external_task SET lock_owner = 'w', lock_token_hash = '\\x01', locked_at = now(), generation = 1,
            visible_at = now() + interval '1 minute'`,
       );
-      const lock = { tokenHash: Buffer.from([1]), lockExpiresAt: new Date(), lockMs: 60_000 };
-      const handed = (await readTasks(real, ids)).map((task) => ({ ...task, ...lock }));
-      if (isRemembered) calls.handedOut('w', handed);
       return ids;
     }
 
@@ -47,14 +42,14 @@ for (const target of testDatabases()) {
     const budgets = async () =>
       (await query(real, 'SELECT retries FROM external_task ORDER BY id')).map(({ retries }) => retries);
 
-    test('are kept in one statement, each with its own budget, delay and texts', async () => {
-      const [first, second, third] = await lockedTasks(3, true);
+    test('are read together and kept in one statement, each with its own budget, delay and texts', async () => {
+      const [first, second, third] = await lockedTasks(3);
       const answers = await calls.callMany([
         failureCall(first, { retryTimeoutMs: 500, message: 'first', details: 'why' }),
         failureCall(second, { retries: 9, message: 'second' }),
         failureCall(third, { retries: 0, message: 'third' }),
       ]);
-      assert.deepEqual([...view.counts], [['end_attempts', 1]]);
+      assert.deepEqual(Object.fromEntries(view.counts), { read_tasks: 1, find_receipts: 1, end_attempts: 1 });
       assert.deepEqual(
         answers.map(({ value }) => Object.values(value.standing)),
         [
@@ -77,10 +72,9 @@ for (const target of testDatabases()) {
       assert.deepEqual(incidents, [{ id: third, message: 'third' }]);
     });
 
-    test('cost one statement more if another replica has handed the tasks out', async () => {
-      const ids = await lockedTasks(3, false);
+    test('are refused when they come again without an id', async () => {
+      const ids = await lockedTasks(3);
       assert.deepEqual(await report(ids), [2, 2, 2]);
-      assert.deepEqual(Object.fromEntries(view.counts), { read_tasks: 1, end_attempts: 1 });
       assert.deepEqual(await report([...ids, randomUUID()]), [...ids.map(() => 'LOCK_LOST'), 'NOT_FOUND']);
     });
 
@@ -91,41 +85,35 @@ for (const target of testDatabases()) {
       ['retries = 8', 7],
       [`retries = 1, policy = '{"terminalWaitId": 1}'`, 0],
     ]) {
-      test(`are judged by the row, not by what is remembered, after ${change}`, async () => {
-        const [changed, same] = await lockedTasks(2, true);
+      test(`are judged by the row after ${change}`, async () => {
+        const [changed, same] = await lockedTasks(2);
         await query(real, `UPDATE external_task SET ${change} WHERE id = $1::uuid`, [changed]);
         assert.deepEqual(await report([changed, same]), [answer, 2]);
       });
     }
 
     test('take the delay that the row has now', async () => {
-      const [id] = await lockedTasks(1, true);
+      const [id] = await lockedTasks(1);
       await query(real, `UPDATE external_task SET policy = '{"retryTimeoutMs": 7}'`);
       assert.equal((await calls.call(failureCall(id))).standing.delayMs, 7);
     });
 
     test('become turns when the database refuses the statement for them all', async () => {
-      const ids = await lockedTasks(2, false);
+      const ids = await lockedTasks(2);
       view.failure = { name: 'end_attempts', error: new Error('deadlock detected') };
       assert.deepEqual(await report([...ids, randomUUID()]), ['a turn', 'a turn', 'NOT_FOUND']);
     });
 
     test('are all refused while the database is away, and nothing is spent', async () => {
-      const ids = await lockedTasks(2, true);
+      const ids = await lockedTasks(2);
       view.failure = { name: 'end_attempts', error: away };
       assert.deepEqual(await report(ids), ['PERSISTENCE_UNAVAILABLE', 'PERSISTENCE_UNAVAILABLE']);
       assert.deepEqual(await budgets(), [3, 3]);
     });
 
-    test('that are kept are answered so, also when the database goes away before the others are read', async () => {
-      const [first] = await lockedTasks(1, true);
-      view.failure = { name: 'read_tasks', error: away };
-      assert.deepEqual(await report([randomUUID(), first]), ['PERSISTENCE_UNAVAILABLE', 2]);
-    });
-
     if (target.name === 'postgresql') {
       test('wait for nobody: a task that a turn has locked gets a turn', async () => {
-        const [locked, free] = await lockedTasks(2, true);
+        const [locked, free] = await lockedTasks(2);
         await real.transaction(async (turn) => {
           const text = 'SELECT id FROM external_task WHERE id = $1::uuid FOR UPDATE';
           await turn.run({ name: 'test_lock_task', text }, [locked]);

@@ -23,7 +23,7 @@ const slowPolicy = {
 
 function lint(delay, env) {
   const files = Object.entries({
-    'package.yaml': "edition: 5\nlabels: { tenant: a, module: b, version: '1' }",
+    'package.yaml': "labels: { tenant: a, module: b, version: '1' }",
     'channels.yaml': `channels: [{ name: mail, transport: pull, task: { retry: { delay: ${delay}, max-delay: ${delay} } } }]`,
   }).map(([path, text]) => ({ path, content: Buffer.from(text) }));
   return lintFiles(files, {

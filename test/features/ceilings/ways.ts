@@ -20,7 +20,7 @@ export class Asker {
 
   deploy(given, manifest = {}) {
     const labels = { tenant: 'default', module: this.name, version: '1' };
-    const files = Object.entries({ 'package.yaml': { edition: 5, labels, ...manifest }, ...given }).map(
+    const files = Object.entries({ 'package.yaml': { labels, ...manifest }, ...given }).map(
       ([path, content]) => ({ path, text: typeof content === 'string' ? content : JSON.stringify(content) }),
     );
     return this.engine.post('/admin/deployments', { files });

@@ -139,9 +139,9 @@ for (const target of testDatabases()) {
         body.tasks.map(({ status, receipt }) => [status, receipt?.status]),
         [
           ['TERMINAL', 'failed'],
-          ['PENDING', undefined],
           ['PENDING', 'failed'],
-          ['TERMINAL', undefined],
+          ['PENDING', 'failed'],
+          ['TERMINAL', 'failed'],
         ],
       );
     });
@@ -184,7 +184,7 @@ for (const target of testDatabases()) {
       assert.equal(await resolve({ result: {} }), '404 EXTERNAL_TASK.NOT_FOUND');
     });
 
-    it('lets a person record a BPMN error, also for a task without a contract', async () => {
+    it('lets a person record a BPMN error, also for a task without options', async () => {
       const stage = await deploy({ a: null }, [
         { try: [{ call: '$a' }], 'on-error': { code: 'DECLINED', steps: [{ set: { way: '="declined"' } }] } },
       ]);

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
 import { KEPT_LOCK } from '../../support/locks.ts';
-import { codeOf, stages } from './stage.ts';
+import { codeOf, Stage, stages } from './stage.ts';
 
 const SUSPENDS = { effect: 'once', 'on-terminal': 'suspend' };
 const SAFE = { effect: 'idempotent' };
@@ -116,10 +116,10 @@ for (const target of testDatabases()) {
       return { stage, id, b, c, retry, fix };
     }
 
-    it('keeps a result through any failure and a retry that fails again, but not that of a plain task', async () => {
+    it('keeps a result through any failure and a retry that fails again, also that of a plain task', async () => {
       const { stage, id, b, c, retry, fix } = await failedBeside();
       assert.equal(codeOf(await stage.complete(b, 'paid')), '200 COMPLETED');
-      assert.equal(codeOf(await stage.complete(c)), '422 EXTERNAL_TASK.COMPLETION_REJECTED');
+      assert.equal(codeOf(await stage.complete(c)), '200 COMPLETED');
       assert.equal((await retry()).body.status, 'failed');
       assert.equal((await stage.variables(id)).b, undefined);
       await fix();
@@ -254,7 +254,10 @@ for (const target of testDatabases()) {
     });
 
     it('refuses to migrate a waiting call to another contract', async () => {
-      const stage = await deploy({ a: null }, steps);
+      // A version would freeze the contract, and the deployment itself would be refused.
+      const stage = new Stage((await deploy({ a: null })).engine, 'unversioned');
+      stage.channel = (name) => `unversioned-${name}`;
+      await stage.redeploy({ a: null }, steps);
       const id = await stage.start();
       const { deploymentId } = (await stage.redeploy({ a: { effect: 'once' } }, steps, {}, '2')).body;
       const { body } = await stage.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });

@@ -86,7 +86,7 @@ for (const target of anyDatabase()) {
       const flowOf = (call, more = {}) =>
         JSON.stringify({ steps: [{ call, input: { asked: '=asked' }, ...more }] });
       await engine.deploy({
-        'package.yaml': "labels: { tenant: default, module: default, version: '1' }\nedition: 5",
+        'package.yaml': "labels: { tenant: default, module: default, version: '1' }",
         'channels.yaml': JSON.stringify({
           channels: names.map((name) => ({
             name,

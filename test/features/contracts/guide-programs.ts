@@ -69,9 +69,8 @@ export const GUIDE_PROGRAMS = [
     pay: finishesItsRequest,
   },
   {
-    advice: 'finish the request after the stop, and let the saga of edition 4 undo it',
+    advice: 'finish the request after the stop, and let the saga undo it',
     ...cancelledOrder,
-    edition: 4,
     pay: async ({ interrupted }, context) => {
       await interrupted;
       await untilStopped(context);
@@ -82,7 +81,6 @@ export const GUIDE_PROGRAMS = [
   {
     advice: 'finish the request, as the loser of a race',
     ...lostRace,
-    edition: 4,
     pay: finishesItsRequest,
   },
 ];
@@ -90,7 +88,6 @@ export const GUIDE_PROGRAMS = [
 /** Runs one order, and gives its effects. `options` are more options of the worker. */
 export async function effectsOf(program, engine, options) {
   const run = await Saga.begin(engine, program.steps, {
-    edition: program.edition ?? null,
     task: program.task,
   });
   const books = { charges: 0, refunds: 0, mails: 0 };

@@ -14,6 +14,7 @@ import { passTime } from '../../support/locks.ts';
 import { ALL, DECLINE, LOOP, pay, saga, Saga } from './saga.ts';
 import { codeOf } from './stage.ts';
 
+const IGNORED = '200 IGNORED';
 const WITHDRAWN = '409 EXTERNAL_TASK.WITHDRAWN';
 const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
 
@@ -165,20 +166,19 @@ for (const target of testDatabases()) {
       assert.deepEqual(await run.undoAll(), ['loser']);
     });
 
-    for (const [name, steps, options] of [
-      ['the instance has ended', [{ ...saga(pay()), 'on-error': { steps: [{ end: 'early' }] } }, ALL]],
-      ['the call has no undo steps', [saga(pay({ compensate: undefined }))]],
-      ['the package has edition 3', [saga(pay())], { edition: 3 }],
-      ['the call is in a called flow', [saga({ flow: 'child' })], { child: [{ try: [pay()] }, ALL] }],
+    for (const [name, step, isCancelled, answer] of [
+      ['the instance has ended', pay(), true, WITHDRAWN],
+      ['the call has no undo steps', pay({ compensate: undefined }), false, IGNORED],
     ] as const) {
       it(`notes a dropped result once if ${name}`, async () => {
-        const run = await begin(steps, options);
+        const run = await begin([saga(step)]);
         const task = await run.take('pay');
         await run.interrupt();
-        assert.equal(await run.status(run.id), 'completed');
+        if (isCancelled) await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+        assert.equal(await run.status(run.id), isCancelled ? 'terminated' : 'completed');
         assert.deepEqual(
           [codeOf(await run.complete(task)), codeOf(await run.complete(task))],
-          [WITHDRAWN, WITHDRAWN],
+          [answer, answer],
         );
         assert.deepEqual(
           (await run.events()).filter((event) => event !== 'reportAwaited'),
@@ -235,20 +235,14 @@ for (const target of testDatabases()) {
       assert.deepEqual([tasks.length, await run.poll('pay')], [20, []]);
     });
 
-    it('goes on without an edition when the outcome is unknown, and says so', async () => {
-      const run = await begin([saga(pay())], { edition: null });
-      await run.take('pay');
-      await run.interrupt();
-      await passTime(engine, run.id, 'PT6M');
-      assert.deepEqual(await run.undoAll(), []);
-      assert.deepEqual((await run.events()).slice(-2), ['outcomeUnknown', 'undoSkipped']);
-      assert.ok(log.lines.some((line) => line.includes('call.outcome-unknown') && line.includes(run.id)));
-    });
-
     it('asks an operator about unknown outcomes, and holds up only the steps before them', async () => {
       const run = await begin(
         [
-          pay({ id: 'first', compensate: [{ call: '$undo', id: 'undo-first', input: { id: '="first"' } }] }),
+          pay({
+            id: 'first',
+            output: 'first',
+            compensate: [{ call: '$undo', id: 'undo-first', input: { id: '="first"' } }],
+          }),
           saga(LOOP),
         ],
         { task: { effect: 'once' } },
@@ -346,18 +340,13 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('does not undo again what a cancelled handler may have undone, and asks if it returns a result', async (t) => {
-      const run = await begin(
-        [
-          saga({
-            ...LOOP,
-            steps: [
-              pay({ input: { item: '=item' }, compensate: [{ call: '$undo', input: { id: '=item' } }] }),
-            ],
-          }),
-        ],
-        { edition: null },
-      );
+    it('does not undo again what a cancelled handler may have undone, unless it returns a result', async (t) => {
+      const run = await begin([
+        saga({
+          ...LOOP,
+          steps: [pay({ input: { item: '=item' }, compensate: [{ call: '$undo', input: { id: '=item' } }] })],
+        }),
+      ]);
       const lines = [];
       let allAborted;
       const handler = async ({ body }, context) => {
@@ -379,17 +368,7 @@ for (const target of testDatabases()) {
       await worker.start();
       await eventually(() => worker.health().inFlight === 3);
       await run.interrupt();
-      const undo = await run.take('undo');
-      await run.complete(undo);
-      assert.deepEqual(
-        [undo.body.id, await run.poll('undo'), await run.incidents(run.id)],
-        ['c', [], UNKNOWN],
-      );
-      const asked = (await engine.instance(run.id)).interruptedCalls.find(
-        ({ state }) => state === 'incident',
-      );
-      await run.resolve(asked, { action: 'undo', result: {} });
-      assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['b'], []]);
+      assert.deepEqual([(await run.undoAll()).toSorted(), await run.incidents(run.id)], [['b', 'c'], []]);
       assert.ok((await run.events()).includes('undoSkipped'));
       assert.deepEqual(
         lines
@@ -488,7 +467,7 @@ for (const target of testDatabases()) {
     const undo = await run.take('undo');
     assert.equal(undo.body.id, 'made-up-iban');
     await run.complete(undo);
-    assert.equal(codeOf(await run.complete(beside)), WITHDRAWN);
+    assert.equal(codeOf(await run.complete(beside)), IGNORED);
     assert.ok(log.lines.some((line) => line.includes('result.dropped') && line.includes(beside.id)));
   });
 }

@@ -35,6 +35,17 @@ async function loseRace(run) {
   return task;
 }
 
+function cancel({ engine, id }) {
+  return engine.post(`/sutra/instances/${id}/cancel`, {});
+}
+
+/** An instance waits for the loser of its race, so only an operator can end it before that has reported. */
+async function outliveInstance(run) {
+  const task = await loseRace(run);
+  await cancel(run);
+  return task;
+}
+
 async function incidentOf({ engine, id }) {
   const { incidents } = (await engine.get(`/sutra/incidents?instanceId=${id}`)).body;
   assert.equal(incidents.length, 1);
@@ -54,15 +65,14 @@ for (const target of testDatabases()) {
     after(() => engine.stop());
     const begin = (steps, options) => Saga.begin(engine, steps, options);
 
-    for (const [name, edition, isTold, report, undone] of [
-      ['a worker that was told', null, true, {}, []],
-      ['a worker that says that its handler saw the stop', null, false, { stopSeen: true }, []],
-      ['a worker that was not told', null, false, {}, ['late']],
-      ['a worker that says that its handler never saw the stop', null, true, { stopSeen: false }, ['late']],
-      ['a handler that saw the stop under edition 4', 4, true, { stopSeen: true }, ['late']],
+    for (const [name, isTold, report] of [
+      ['a worker that was told', true, {}],
+      ['a worker that says that its handler saw the stop', false, { stopSeen: true }],
+      ['a worker that was not told', false, {}],
+      ['a worker that says that its handler never saw the stop', true, { stopSeen: false }],
     ] as const) {
-      it(`${undone.length > 0 ? 'undoes' : 'asks about'} the result of ${name}`, async () => {
-        const run = await begin([saga(pay())], { edition });
+      it(`undoes the result of ${name}`, async () => {
+        const run = await begin([saga(pay())]);
         const task = await run.take('pay');
         await run.interrupt();
         await run.call(task, 'extend-lock', {
@@ -70,52 +80,49 @@ for (const target of testDatabases()) {
           ...(!isTold && { workerId: 'stranger' }),
         });
         assert.equal((await run.complete(task, { id: 'late' }, report)).status, 200);
-        if (undone.length === 0) await engine.post((await incidentOf(run)).path, LET_GO);
-        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [undone, []]);
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['late'], []]);
       });
     }
 
     it('lets a result that has seen its deadline wait for the timer of the call', async () => {
-      const run = await begin(guarded(pay({ timeout: 'PT1H' })), { edition: null });
-      const { body } = await run.complete(await run.take('pay'), {}, { stopSeen: true });
+      const run = await begin(guarded(pay({ timeout: 'PT1H' })));
+      const { body } = await run.complete(await run.take('pay'), {}, { timedOut: true });
       assert.deepEqual([body.attributes.retryable, await run.status(run.id)], [true, 'running']);
     });
 
-    for (const edition of [null, 4]) {
-      it(`raises an incident when the instance ends without undoing a success, under edition ${edition ?? 3.5}`, async () => {
-        const run = await begin(guarded(race(), { call: '$beside' }), { edition });
-        const task = await loseRace(run);
-        await run.complete(task, { id: 'loser' });
-        assert.deepEqual(await run.incidents(run.id), []);
-        await run.complete(await run.take('beside'));
-        const { status, interruptedCalls } = await engine.instance(run.id);
-        assert.deepEqual([status, interruptedCalls.map((call) => call.isPastUndoing)], ['completed', [true]]);
-        const { message, path } = await incidentOf(run);
-        assert.ok(message.includes(task.idempotencyKey), message);
-        assert.equal(
-          codeOf(await run.resolve(task, { action: 'undo', result: {} })),
-          '409 CORE.CALL_NOT_RESOLVABLE',
-        );
-        await engine.post(path, { ...LET_GO, dryRun: true });
-        assert.deepEqual(await run.incidents(run.id), UNKNOWN);
-        assert.equal(
-          codeOf(await run.resolve(task, { ...LET_GO, reason: 'refunded by hand' })),
-          '200 completed',
-        );
-        assert.deepEqual(await run.incidents(run.id), []);
-        assert.match(
-          JSON.stringify((await engine.get(`/sutra/instances/${run.id}/history`)).body),
-          /notUndone.*refunded by hand/,
-        );
-        assert.equal(codeOf(await engine.post(path, LET_GO)), '409 CORE.INSTANCE_ENDED');
-      });
-    }
+    it('raises an incident when the instance is cancelled before it has undone a success', async () => {
+      const run = await begin(guarded(race(), { call: '$beside' }));
+      const task = await loseRace(run);
+      await run.complete(task, { id: 'loser' });
+      assert.deepEqual(await run.incidents(run.id), []);
+      await cancel(run);
+      const { status, interruptedCalls } = await engine.instance(run.id);
+      assert.deepEqual([status, interruptedCalls.map((call) => call.isPastUndoing)], ['terminated', [true]]);
+      const { message, path } = await incidentOf(run);
+      assert.ok(message.includes(task.idempotencyKey), message);
+      assert.equal(
+        codeOf(await run.resolve(task, { action: 'undo', result: {} })),
+        '409 CORE.CALL_NOT_RESOLVABLE',
+      );
+      await engine.post(path, { ...LET_GO, dryRun: true });
+      assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+      assert.equal(
+        codeOf(await run.resolve(task, { ...LET_GO, reason: 'refunded by hand' })),
+        '200 terminated',
+      );
+      assert.deepEqual(await run.incidents(run.id), []);
+      assert.match(
+        JSON.stringify((await engine.get(`/sutra/instances/${run.id}/history`)).body),
+        /notUndone.*refunded by hand/,
+      );
+      assert.equal(codeOf(await engine.post(path, LET_GO)), '409 CORE.INSTANCE_ENDED');
+    });
 
     for (const task of [null, { effect: 'once' }]) {
       it(`raises one incident for a success after the end, ${task ? 'with' : 'without'} task options`, async () => {
         const run = await begin(guarded(race()), { task });
-        const loser = await loseRace(run);
-        assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['completed', []]);
+        const loser = await outliveInstance(run);
+        assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['terminated', []]);
         await run.complete(loser);
         await engine.post((await incidentOf(run)).path, LET_GO);
         await run.complete(loser);
@@ -125,8 +132,8 @@ for (const target of testDatabases()) {
 
     it('raises none for a loser that fails, or whose instance was erased', async () => {
       const [failed, erased] = [await begin(guarded(race())), await begin(guarded(race()))];
-      await failed.fail(await loseRace(failed), 'failed');
-      const task = await loseRace(erased);
+      await failed.fail(await outliveInstance(failed), 'failed');
+      const task = await outliveInstance(erased);
       assert.equal((await engine.post(`/admin/instances/${erased.id}/erase`, {})).status, 200);
       await erased.complete(task);
       assert.deepEqual([await failed.incidents(failed.id), await erased.incidents(erased.id)], [[], []]);
@@ -134,18 +141,10 @@ for (const target of testDatabases()) {
 
     it('erases the incident with its instance', async () => {
       const run = await begin(guarded(race()));
-      await run.complete(await loseRace(run));
+      await run.complete(await outliveInstance(run));
       await incidentOf(run);
       await engine.post(`/admin/instances/${run.id}/erase`, {});
       assert.deepEqual(await run.incidents(run.id), []);
-    });
-
-    it('keeps the incident of a doubtful result open when the instance ends', async () => {
-      const run = await begin(guarded(race(), { call: '$beside' }), { edition: null });
-      await run.complete(await loseRace(run), {}, { stopSeen: true });
-      const { id } = await incidentOf(run);
-      await run.complete(await run.take('beside'));
-      assert.deepEqual([await run.status(run.id), (await incidentOf(run)).id], ['completed', id]);
     });
 
     it('raises an incident for an HTTP response or a callback that comes after the end', async (t) => {
@@ -160,6 +159,7 @@ for (const target of testDatabases()) {
         const run = await begin(guarded(race(call)), { url: `http://127.0.0.1:${bank.address().port}/` });
         const { response, key } = await eventually(() => requests.pop());
         await run.complete(await run.take('other'));
+        await cancel(run);
         if (isCallback) await engine.post(`/answers/${run.module}`, {}, { 'correlation-id': key });
         else response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
         await eventually(async () => (await run.incidents(run.id)).length > 0);
@@ -201,16 +201,14 @@ for (const target of testDatabases()) {
       assert.deepEqual(await run.undoAll(), ['late']);
     });
 
-    for (const [edition, failure, events, incidents] of [
-      [4, { outcome: 'failed' }, [], []],
-      [4, {}, ['undoSkipped'], []],
-      [4, { doubt: 'unanswered' }, ['undoSkipped'], []],
-      [5, {}, ['undoSkipped'], []],
-      [5, { doubt: 'unanswered', outcome: 'not_started' }, [], []],
-      [5, { doubt: 'unanswered' }, ['outcomeUnknown'], UNKNOWN],
+    for (const [failure, events, incidents] of [
+      [{ outcome: 'failed' }, [], []],
+      [{}, ['undoSkipped'], []],
+      [{ doubt: 'unanswered', outcome: 'not_started' }, [], []],
+      [{ doubt: 'unanswered' }, ['outcomeUnknown'], UNKNOWN],
     ] as const) {
-      it(`has ${JSON.stringify([events, incidents])} for the earlier failure ${JSON.stringify(failure)} under edition ${edition}`, async () => {
-        const run = await begin([saga(pay())], { edition });
+      it(`has ${JSON.stringify([events, incidents])} for the earlier failure ${JSON.stringify(failure)}`, async () => {
+        const run = await begin([saga(pay())]);
         await run.fail(await run.take('pay'), undefined, failure);
         await run.fail(await run.take('pay'), 'failed');
         await run.interrupt();
@@ -219,8 +217,7 @@ for (const target of testDatabases()) {
           (line) => line.includes('call.undo-skipped') && line.includes(run.id),
         );
         assert.equal(logged.length, events[0] === 'undoSkipped' ? 1 : 0);
-        for (const line of logged)
-          assert.match(line, failure.doubt ? /by hand.*Edition 5/ : /by hand.*send outcome/);
+        for (const line of logged) assert.match(line, /by hand.*send outcome/);
       });
     }
 
@@ -240,7 +237,7 @@ for (const target of testDatabases()) {
       );
     });
 
-    describe('under edition 5', () => {
+    describe('of a call that no compensate step undoes', () => {
       const wholeUndo = [{ call: '$undo', id: 'undo-whole', input: { id: '="whole"' } }];
       for (const [name, steps, options] of [
         ['a flow that ends well', guarded(race())],
@@ -254,7 +251,7 @@ for (const target of testDatabases()) {
         ],
       ] as const) {
         it(`waits for a late success in ${name}, and undoes it once`, async () => {
-          const run = await begin(steps, { edition: 5, ...options });
+          const run = await begin(steps, options);
           const task = await loseRace(run);
           assert.equal(await run.status(run.id), 'running');
           await run.complete(task, { id: 'loser' }, { stopSeen: true });
@@ -263,7 +260,7 @@ for (const target of testDatabases()) {
       }
 
       it('undoes at the end only the runs that were interrupted and succeeded', async () => {
-        const run = await begin(guarded(race(LOOP)), { edition: 5 });
+        const run = await begin(guarded(race(LOOP)));
         const [a, b, c] = await run.takeThree();
         await run.complete(a, { id: 'a' });
         await run.complete(await run.take('other'));
@@ -273,13 +270,13 @@ for (const target of testDatabases()) {
       });
 
       it('does not undo again what a compensate step has undone', async () => {
-        const run = await begin([race(), ALL], { edition: 5 });
+        const run = await begin([race(), ALL]);
         await run.complete(await loseRace(run), { id: 'loser' });
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
       });
 
       it('migrates an instance that undoes a late success at its end', async () => {
-        const run = await begin(guarded(race()), { edition: 5 });
+        const run = await begin(guarded(race()));
         await run.complete(await loseRace(run), { id: 'loser' });
         const { status, body } = await run.migrate();
         assert.equal(status, 200, JSON.stringify(body));
@@ -287,7 +284,7 @@ for (const target of testDatabases()) {
       });
 
       it('does not take an error of its undo steps for one of the steps before', async () => {
-        const run = await begin(guarded(race()), { edition: 5 });
+        const run = await begin(guarded(race()));
         await run.complete(await loseRace(run), { id: 'loser' });
         await run.call(await run.take('undo'), 'bpmn-error', { errorCode: 'NO_REFUND' });
         assert.equal(await run.status(run.id), 'BPMN_ERROR.UNCAUGHT');
@@ -300,7 +297,7 @@ for (const target of testDatabases()) {
           { set: { mark: '="child"' } },
           pay({ compensate: [{ call: '$undo', input: { id: '=mark + paid.id' } }] }),
         ];
-        const interrupted = (...later) => begin([race({ flow: 'child' }), ...later], { edition: 5, child });
+        const interrupted = (...later) => begin([race({ flow: 'child' }), ...later], { child });
         const BESIDE = { call: '$beside' };
 
         it('undoes a late success once, with the variables of that flow', async () => {
@@ -330,7 +327,7 @@ for (const target of testDatabases()) {
 
         it('undoes each run of a loop that has succeeded', async () => {
           const loop = { ...LOOP, steps: [{ flow: 'child', input: { item: '=item' } }] };
-          const run = await begin([race(loop)], { edition: 5, child: LOOP.steps });
+          const run = await begin([race(loop)], { child: LOOP.steps });
           const [a, b, c] = await run.takeThree();
           await run.complete(await run.take('other'));
           await run.complete(a, { id: 'a' });
@@ -358,14 +355,14 @@ for (const target of testDatabases()) {
 
       it('stays terminated after it has undone the call', async () => {
         const ending = [{ call: '$other' }, { end: 'early', terminate: true }];
-        const run = await begin([{ parallel: [[pay()], ending] }], { edition: 5 });
+        const run = await begin([{ parallel: [[pay()], ending] }]);
         await run.complete(await loseRace(run), { id: 'loser' });
         await run.complete(await run.take('undo'));
         assert.equal(await run.status(run.id), 'terminated');
       });
 
       it('asks an operator if the lock ends without a report', async () => {
-        const run = await begin(guarded(race()), { edition: 5 });
+        const run = await begin(guarded(race()));
         await loseRace(run);
         await passTime(engine, run.id, 'PT6M');
         await eventually(async () => (await run.incidents(run.id)).length > 0);
@@ -374,12 +371,12 @@ for (const target of testDatabases()) {
       });
 
       it('tells a person of a success that comes after an operator has cancelled the instance', async () => {
-        const run = await begin(guarded(race()), { edition: 5 });
+        const run = await begin(guarded(race()));
         const task = await loseRace(run);
         await engine.post(`/sutra/instances/${run.id}/cancel`, {});
         assert.deepEqual(
           [codeOf(await run.complete(task)), await run.incidents(run.id)],
-          [WITHDRAWN, UNKNOWN],
+          ['200 IGNORED', UNKNOWN],
         );
       });
     });
@@ -390,7 +387,7 @@ for (const target of testDatabases()) {
     const admin = await startSecured({ database: await target.open(), env });
     t.after(() => admin.stop());
     const run = await Saga.begin(admin, guarded(race()));
-    await run.complete(await loseRace(run));
+    await run.complete(await outliveInstance(run));
     assert.equal((await admin.get(`/sutra/instances/${run.id}`)).status, 404);
     const { path, message } = await incidentOf(run);
     assert.match(message, /succeeded after it was interrupted/);
@@ -414,7 +411,7 @@ for (const target of testDatabases()) {
       { set: { card: '=string(4111 * 10001)' } },
       ...guarded(race()),
     ]);
-    await run.complete(await loseRace(run));
+    await run.complete(await outliveInstance(run));
     await engine.post((await incidentOf(run)).path, { ...LET_GO, reason: 'refunded 41114111 by hand' });
     await database.knex('instance').update({ ended_at: new Date(Date.now() - 7_200_000) });
     await eventually(async () => (await engine.get(`/sutra/instances/${run.id}`)).status === 404);

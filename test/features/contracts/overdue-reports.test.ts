@@ -4,10 +4,9 @@ import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { ALL, pay, saga, Saga } from './saga.ts';
+import { pay, saga, Saga } from './saga.ts';
 import { codeOf } from './stage.ts';
 
-const OVERDUE = ['CORE.REPORT_OVERDUE'];
 const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
 
 describe('a stopped handler that outlasts its lock', { concurrency: true }, () => {
@@ -27,8 +26,8 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
     await eventually(async () => (await run.events()).length > length);
   }
 
-  async function outlast(edition, step = saga(pay())) {
-    const run = await Saga.begin(engine, [step], { edition });
+  async function outlast() {
+    const run = await Saga.begin(engine, [saga(pay())]);
     const task = await run.take('pay');
     await run.interrupt();
     assert.equal(
@@ -40,22 +39,16 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
     return { run, task };
   }
 
-  for (const [edition, expected] of [
-    [null, OVERDUE],
-    [4, OVERDUE],
-    [5, []],
-  ]) {
-    it(`has the incidents ${JSON.stringify(expected)} until it reports, under edition ${edition}`, async () => {
-      const { run, task } = await outlast(edition);
-      await endKnownLock(run);
-      assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [expected, []]);
-      await run.complete(task, { id: 'late' }, { stopSeen: false });
-      assert.deepEqual([await run.incidents(run.id), await run.undoAll()], [[], ['late']]);
-    });
-  }
+  it('has no incident while it keeps its lock, and is undone when it reports', async () => {
+    const { run, task } = await outlast();
+    await endKnownLock(run);
+    assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [[], []]);
+    await run.complete(task, { id: 'late' }, { stopSeen: false });
+    assert.deepEqual([await run.incidents(run.id), await run.undoAll()], [[], ['late']]);
+  });
 
   it('cannot complete its call with a result that came after the deadline by its own clock', async () => {
-    const run = await Saga.begin(engine, [saga(pay({ timeout: 'PT1H' }))], { edition: 5 });
+    const run = await Saga.begin(engine, [saga(pay({ timeout: 'PT1H' }))]);
     const task = await run.take('pay');
     const report = { result: { id: 'half' }, stopSeen: true, timedOut: true };
     const { status, body } = await run.call(task, 'complete', report);
@@ -68,27 +61,15 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
     assert.deepEqual(await run.undoAll(), ['half']);
   });
 
-  it('has no incident until a compensation waits for it', async () => {
-    const { run, task } = await outlast(4, {
-      ...saga(pay()),
-      'on-error': { steps: [{ call: '$beside' }, ALL] },
-    });
-    assert.deepEqual(await run.incidents(run.id), []);
-    await run.complete(await run.take('beside'));
-    assert.deepEqual(await run.incidents(run.id), OVERDUE);
-    await run.fail(task, 'failed');
-    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], []]);
-  });
-
-  it('gets the incident of an unknown outcome instead, if it reports that', async () => {
-    const { run, task } = await outlast(4);
+  it('gets the incident of an unknown outcome if it reports that', async () => {
+    const { run, task } = await outlast();
     await run.fail(task, 'unknown');
     await eventually(async () => (await run.events()).includes('outcomeUnknown'));
     assert.deepEqual(await run.incidents(run.id), UNKNOWN);
   });
 
   it('can be let go by an operator, who is told if it succeeds after all', async () => {
-    const { run, task } = await outlast(null);
+    const { run, task } = await outlast();
     assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
     assert.deepEqual(await run.incidents(run.id), []);
     await run.complete(task, { id: 'late' });
@@ -96,7 +77,7 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
   });
 
   it('leaves no incident when its instance is cancelled', async () => {
-    const { run } = await outlast(4);
+    const { run } = await outlast();
     await engine.post(`/sutra/instances/${run.id}/cancel`, {});
     assert.deepEqual(await run.incidents(run.id), []);
   });

@@ -130,7 +130,7 @@ for (const target of testDatabases()) {
       assert.match(codeOf(answer), /^200 (IGNORED|COMPLETED)$/);
     });
 
-    it('gives no ignored receipt to an earlier attempt, an expired lock or a plain task', async () => {
+    it('gives no ignored receipt to an earlier attempt or an expired lock, but to a plain task', async () => {
       const stage = await deploy({ a: SAFE, b: null }, [BOTH]);
       const id = await stage.start();
       const earlier = await stage.take();
@@ -138,7 +138,7 @@ for (const target of testDatabases()) {
       const [expired, plain] = [await stage.take(), await stage.take('b')];
       await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
       assert.equal(codeOf(await stage.complete(earlier)), WITHDRAWN);
-      assert.equal(codeOf(await stage.complete(plain)), WITHDRAWN);
+      assert.equal(codeOf(await stage.complete(plain)), '200 IGNORED');
       await passTime(stage.engine, id, 'PT5M');
       assert.equal(codeOf(await stage.complete(expired)), WITHDRAWN);
     });
@@ -203,10 +203,10 @@ for (const target of testDatabases()) {
       assert.equal(codeOf(answer), '200 REJECTED');
     });
 
-    it('accepts a writeOnly field on a channel without a contract', async () => {
+    it('rejects a writeOnly field on a channel without task options too', async () => {
       const stage = await deploy({ a: null }, undefined, { out: OUTPUT_SCHEMA });
       await stage.start();
-      assert.equal(codeOf(await stage.complete(await stage.take(), { pin: '1' })), '200 COMPLETED');
+      assert.equal(codeOf(await stage.complete(await stage.take(), { pin: '1' })), '200 REJECTED');
     });
   });
 

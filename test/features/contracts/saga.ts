@@ -35,7 +35,7 @@ let sagaCount = 0;
 
 export class Saga extends Stage {
   /** With `url`, the payment is a request over HTTP. `child` has the steps of a flow of that name. */
-  static async begin(engine, steps, { edition = 4, task = null, url, child } = {}) {
+  static async begin(engine, steps, { task = null, url, child } = {}) {
     const run = new this(engine, `saga${(sagaCount += 1)}`);
     const files = run.files({ pay: task, undo: null, other: null, beside: null }, steps);
     const { channels } = JSON.parse(files['channels.yaml']);
@@ -49,7 +49,6 @@ export class Saga extends Stage {
       });
     }
     files['channels.yaml'] = JSON.stringify({ channels });
-    if (edition) files['package.yaml'] = JSON.stringify({ edition, ...JSON.parse(files['package.yaml']) });
     if (child)
       files['flows/child.yaml'] = JSON.stringify({ steps: child }).replaceAll(/\$(\w+)/g, (_, name) =>
         run.channel(name),

@@ -31,7 +31,7 @@ for (const target of testDatabases()) {
     });
     after(() => engine.stop());
 
-    it('runs one statement for a heartbeat, a failure and an unlock on a channel without a contract', async () => {
+    it('writes one statement for a heartbeat, a failure and an unlock', async () => {
       const stage = await Stage.deploy(engine, { a: { retries: 5, 'retry-timeout': 'PT0S' } });
       names.length = 0;
       await stage.start();
@@ -44,8 +44,8 @@ for (const target of testDatabases()) {
       await stage.complete(last);
       const read = ['lock_tasks_for_completion', 'find_inbox_rows', 'lock_instances_of_tasks'];
       assert.deepEqual(names.splice(0), [
-        ...['insert_task', 'fetch_and_lock', 'extend_lock', 'end_attempts'],
-        ...['fetch_and_lock', 'end_attempts', 'fetch_and_lock'],
+        ...['insert_task', 'fetch_and_lock', 'extend_lock', 'read_tasks', 'end_attempts'],
+        ...['fetch_and_lock', 'read_tasks', 'end_attempts', 'fetch_and_lock'],
         ...[...read, 'write_completion'],
         ...[...read, 'read_tasks', 'find_receipts'],
       ]);

@@ -36,8 +36,8 @@ describe('the workers of an interrupted saga', () => {
   });
   after(() => engine.stop());
 
-  const sdk = (Kind, transport) => async (t, steps, edition, handler) => {
-    const run = await Saga.begin(engine, steps(pay), { edition, task: RARE_RETRIES });
+  const sdk = (Kind, transport) => async (t, steps, handler) => {
+    const run = await Saga.begin(engine, steps(pay), { task: RARE_RETRIES });
     const channels = { [run.channel('pay')]: handler };
     const options = { concurrency: 1, lockDuration: KEPT_LOCK, drainTimeout: 'PT0S', log: () => {} };
     const worker = new Kind({ baseUrl: engine.url, transport, channels, ...options });
@@ -45,11 +45,10 @@ describe('the workers of an interrupted saga', () => {
     await worker.start();
     return run;
   };
-  const registered = async (_t, steps, edition, handler) => {
+  const registered = async (_t, steps, handler) => {
     const run = await Saga.begin(
       engine,
       steps((more) => pay({ call: 'registered:pay', ...more })),
-      { edition },
     );
     functions.set(run.id, handler);
     return run;
@@ -70,24 +69,23 @@ describe('the workers of an interrupted saga', () => {
     'a registered function': registered,
     ...(hasPython && { 'a Python worker': sdk(PythonWorker, 'poll') }),
   })) {
-    it(`asks about the result of ${name} that has seen the stop`, async (t) => {
+    it(`undoes the result of ${name} that has seen the stop`, async (t) => {
       let hasBegun, hasStopped;
-      const run = await begin(t, beside, null, async (_task, { signal }) => {
+      const run = await begin(t, beside, async (_task, { signal }) => {
         hasBegun = true;
         await once(signal, 'abort');
         hasStopped = true;
-        return { id: 'doubtful' };
+        return { id: 'stopped' };
       });
       await eventually(() => hasBegun);
       await run.interrupt();
       await eventually(() => hasStopped);
-      await eventually(() => hasIncident(run));
-      assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [UNKNOWN, []]);
+      assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['stopped'], []]);
     });
 
     it(`lets ${name} finish a request that outlasts its lock`, async (t) => {
       let [hasBegun, mayFinish] = [false, false];
-      const run = await begin(t, beside, 4, async () => {
+      const run = await begin(t, beside, async () => {
         hasBegun = true;
         await eventually(() => mayFinish);
         return { id: 'slow' };
@@ -106,7 +104,7 @@ describe('the workers of an interrupted saga', () => {
         [new Error('a bug'), []],
       ];
       for (const [error, incidents] of cases) {
-        const run = await begin(t, beside, 5, () => Promise.reject(error));
+        const run = await begin(t, beside, () => Promise.reject(error));
         await eventually(() => hasFailed(run));
         await run.interrupt();
         assert.deepEqual(await run.incidents(run.id), incidents);
@@ -116,7 +114,7 @@ describe('the workers of an interrupted saga', () => {
 
   it('undoes without asking if the handler was told to stop and could not see it', async (t) => {
     let mayFinish = false;
-    const run = await sdk(Worker, 'stream')(t, beside, null, async () => {
+    const run = await sdk(Worker, 'stream')(t, beside, async () => {
       await eventually(() => mayFinish);
       return { id: 'unaware' };
     });
@@ -137,14 +135,13 @@ describe('the workers of an interrupted saga', () => {
       },
     ];
     const timeOut = () => Promise.reject(new DOMException('the bank is slow', 'TimeoutError'));
-    const [earlier, fifth] = [await registered(t, steps, 4, timeOut), await registered(t, steps, 5, timeOut)];
-    assert.deepEqual([await earlier.undoAll(), await earlier.events()], [[], ['undoSkipped']]);
-    await eventually(() => hasIncident(fifth));
-    assert.deepEqual(await fifth.incidents(fifth.id), UNKNOWN);
+    const run = await registered(t, steps, timeOut);
+    await eventually(() => hasIncident(run));
+    assert.deepEqual(await run.incidents(run.id), UNKNOWN);
   });
 
-  async function work(t, edition, ...args) {
-    const run = await Saga.begin(engine, [saga(pay())], { edition, task: RARE_RETRIES });
+  async function work(t, ...args) {
+    const run = await Saga.begin(engine, [saga(pay())], { task: RARE_RETRIES });
     const command = [...sutraCommand, 'work', run.channel('pay'), '--url', engine.url, ...args];
     const child = spawn(process.execPath, command, { stdio: 'ignore' });
     const exit = once(child, 'exit');
@@ -154,7 +151,7 @@ describe('the workers of an interrupted saga', () => {
 
   it('asks about the result of a command that `sutra work` has stopped', async (t) => {
     const script = `trap 'echo {}; exit 0' TERM; echo '{"progress": "begun"}' >&3; sleep 600 & wait`;
-    const run = await work(t, null, '--exec', script);
+    const run = await work(t, '--exec', script);
     await eventually(async () => (await engine.instance(run.id)).openTasks.some(({ progress }) => progress));
     await run.interrupt();
     await eventually(() => hasIncident(run));
@@ -162,7 +159,7 @@ describe('the workers of an interrupted saga', () => {
   });
 
   it('does not know the outcome of a command that `sutra work` has timed out', async (t) => {
-    const run = await work(t, 5, '--exec', 'sleep 600', '--timeout', 'PT0.1S');
+    const run = await work(t, '--exec', 'sleep 600', '--timeout', 'PT0.1S');
     await eventually(() => hasFailed(run));
     await run.interrupt();
     assert.deepEqual(await run.incidents(run.id), UNKNOWN);

@@ -1,4 +1,4 @@
-/** The SDK and `sutra work` on channels with a contract, against an engine that requires authentication. */
+/** The SDK and `sutra work` on channels with task options, against an engine that requires authentication. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -18,7 +18,7 @@ const ONCE = { effect: 'once', 'retry-timeout': 'PT0S' };
 const env = { BANK_KEY: 'the key of the bank', SUTRA_CREDENTIALS_HANDLES: 'acme/*/bank=env:BANK_KEY' };
 
 for (const target of anyDatabase()) {
-  describe(`workers of channels with a contract, on ${target.name}`, () => {
+  describe(`workers of channels with task options, on ${target.name}`, () => {
     let admin, key, notes;
     const stops = [];
 

@@ -19,7 +19,7 @@ const handled = (code) => `steps:
 const each = (step) => `steps: [{ for-each: n, in: '=for i in 1..count return i', steps: [${step}] }]`;
 
 const files = {
-  'package.yaml': `labels: { tenant: acme, module: pay, version: '1' }\nedition: 5`,
+  'package.yaml': `labels: { tenant: acme, module: pay, version: '1' }`,
   'channels.yaml': `channels:
 ${['plain', 'note', 'refund'].map((name) => http(name)).join('\n')}
 ${http('shared', ', service: bank')}

@@ -16,7 +16,7 @@ const caught = (call, code, steps = "{ set: { caught: '=[code, why]' } }") =>
 const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 
 const FILES = {
-  'package.yaml': `labels: { tenant: acme, module: pay, version: '1' }\nedition: 5\nstrict-conditions: true`,
+  'package.yaml': `labels: { tenant: acme, module: pay, version: '1' }`,
   'channels.yaml': JSON.stringify({
     channels: [
       http('pay'),

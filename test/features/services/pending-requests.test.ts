@@ -7,7 +7,7 @@ import { sutraOrThrow } from '../../support/command.ts';
 import { http, status, useBank } from './bank.ts';
 
 const shop = (version, { path = '/v1', zip = 'zip', result = 'body' } = {}) => ({
-  'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }\nedition: 6\nstable-keys: true`,
+  'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }`,
   'channels.yaml': JSON.stringify({
     channels: [
       http('label', { request: { path }, response: { result, statuses: { 202: 'wait' } } }),

@@ -1,9 +1,7 @@
 /** The probes of an open circuit, by a worker and over HTTP, on the virtual clock. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { NonRetryableError } from '../../../worker/index.ts';
-import { sutraOrThrow } from '../../support/command.ts';
 import { http, status, useBank } from './bank.ts';
 
 const SERVICE = {
@@ -13,8 +11,8 @@ const SERVICE = {
 };
 
 /** The flows `<module>-task` and `<module>-http` each call a service of their own. */
-const packageOf = (module, edition) => ({
-  'package.yaml': `labels: { tenant: acme, module: ${module}, version: '1' }\nedition: ${edition}`,
+const packageOf = (module) => ({
+  'package.yaml': `labels: { tenant: acme, module: ${module}, version: '1' }`,
   'channels.yaml': JSON.stringify({
     channels: [
       { name: `${module}-task`, transport: 'pull', task: { service: 'task', priority: '=payload.rank' } },
@@ -37,9 +35,8 @@ describe('the probes of a circuit', () => {
     if (!works(body)) throw new Error('down');
     return {};
   };
-  const bank = useBank([packageOf('now', 6), packageOf('old', 5), packageOf('own', 6)], {
+  const bank = useBank([packageOf('now'), packageOf('own')], {
     'now-task': work,
-    'old-task': work,
   });
 
   async function begin(flow, ranks, rule) {
@@ -60,15 +57,12 @@ describe('the probes of a circuit', () => {
 
   for (const kind of ['task', 'http']) {
     const flow = `now-${kind}`;
-    it(`use no attempt of a waiting ${kind} call during an outage, unless the edition is an earlier one`, async () => {
-      const ids = [
-        ...(await begin(flow, [0, 0], () => false)),
-        ...(await begin(`old-${kind}`, [0, 0], works)),
-      ];
+    it(`use no attempt of a waiting ${kind} call during an outage`, async () => {
+      const ids = await begin(flow, [0, 0], () => false);
       await bank.engine.advance('PT20H');
       works = () => true;
       await bank.engine.advance('PT11H');
-      assert.deepEqual(await endsOf(ids), ['completed', 'completed', 'stuck', 'stuck']);
+      assert.deepEqual(await endsOf(ids), ['completed', 'completed']);
     });
 
     it(`let others pass a ${kind} call that is itself the cause, which then reaches a person`, async () => {
@@ -107,34 +101,5 @@ describe('the probes of a circuit', () => {
       await bank.engine.advance(seen.length === 1 ? 'PT1M' : 'PT6H30M');
     }
     assert.deepEqual([seen, await endsOf([id])], [[3, 2, 1, 1, 1], ['running']]);
-  });
-
-  it('are named when an operator gives a circuit to a service of an earlier edition', async () => {
-    const policy = (module, circuit) =>
-      sutraOrThrow([
-        'service',
-        'policy',
-        'task',
-        '--module',
-        module,
-        '--circuit',
-        circuit,
-        '--url',
-        bank.engine.url,
-      ]);
-    const isWarned = async (...args) => /failed probe of the circuit/.test((await policy(...args)).stderr);
-    assert.deepEqual([await isWarned('old', 'none'), await isWarned('now', 'none')], [false, false]);
-    assert.deepEqual([await isWarned('old', '2,PT4H'), await isWarned('now', '2,PT4H')], [true, false]);
-  });
-
-  it('are named by lint only under an earlier edition', () => {
-    const adviceOf = (edition) =>
-      lintFiles(
-        Object.entries(packageOf('pay', edition)).map(([path, text]) => ({
-          path,
-          content: Buffer.from(text),
-        })),
-      ).filter(({ message }) => /failed probe of the circuit/.test(message));
-    assert.deepEqual([adviceOf(5).length, adviceOf(6).length], [2, 0]);
   });
 });

@@ -26,7 +26,7 @@ export class ChainStage {
    * Deploys a module, and returns the function that starts an instance of it.
    * @param tasks the `task:` block of each channel, or null
    */
-  async deploy(steps, { edition = 6, tenant = 'acme', tasks = { a: null }, flows = {}, services } = {}) {
+  async deploy(steps, { tenant = 'acme', tasks = { a: null }, flows = {}, services } = {}) {
     const module = `m${(nameCount += 1)}`;
     const pulled = Object.entries(tasks).map(([name, task]) => ({
       name: this.channel(name),
@@ -36,7 +36,7 @@ export class ChainStage {
     const entry = { name: module, transport: 'http', bind: `POST /in/${module}`, 'ack-mode': 'on-persist' };
     const all = { p: { steps: [{ start: module, variable: 'order' }, ...steps] }, ...flows };
     const files = {
-      'package.yaml': JSON.stringify({ labels: { tenant, module, version: '1' }, edition }),
+      'package.yaml': JSON.stringify({ labels: { tenant, module, version: '1' } }),
       'channels.yaml': JSON.stringify({ channels: [entry, ...pulled], services }),
     };
     for (const [name, flow] of Object.entries(all))

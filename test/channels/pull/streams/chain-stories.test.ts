@@ -28,15 +28,13 @@ async function deployModule(stage, random) {
   );
   const steps = channels.map((channel, index) => ({ call: `$${channel}`, id: `s${index}` }));
   const inner = steps.splice(random.below(steps.length));
-  const edition = random.chance(0.75) ? 6 : 5;
   const start = await stage.deploy([...steps, { flow: 'inner', input: { order: '=order' } }], {
-    edition,
     tenant: random.pick(['acme', 'globex']),
     tasks: TASKS,
     services: SERVICES,
     flows: { inner: { inputs: { order: 'Any' }, steps: inner } },
   });
-  return { start, edition, channels };
+  return { start, channels };
 }
 
 /** Plays one story, and returns how many tasks have passed an older one as the next of their instance. */
@@ -75,7 +73,7 @@ async function play(stage, random): Promise<number> {
     // A claim lets fairness keys take turns whatever their age, so it may pass tasks too.
     chainLength = passed.length > 0 && taken.channel !== 'fair' ? chainLength + 1 : 0;
     if (chainLength > 0) {
-      assert.ok(taken.module.edition === 6 && isPlain(taken) && chainLength <= LONGEST_CHAIN, taken.name);
+      assert.ok(isPlain(taken) && chainLength <= LONGEST_CHAIN, taken.name);
       assert.ok(
         passed.every((other) => other.module === taken.module && isPlain(other)),
         taken.name,

@@ -36,14 +36,6 @@ for (const target of anyDatabase()) {
       assert.equal((await chainedCount(scene.a)) - before, 3);
     });
 
-    it('does not form in edition 5', async () => {
-      const { slot, task } = await backlog(scene, calls(3), { edition: 5 });
-      const before = await chainedCount(scene.a);
-      const seen = await slot.after(task, 5);
-      assert.equal(seen[0], 'older s0');
-      assert.equal(await chainedCount(scene.a), before);
-    });
-
     it('C3: lets an older task in after eight tasks of a process that loops', async () => {
       const loop = { repeat: { until: '=order.name = "nobody"', 'at-most': 1000 }, steps: calls(1) };
       const { start, slot, task } = await backlog(scene, [loop]);
@@ -104,7 +96,7 @@ for (const target of anyDatabase()) {
 
     for (const [name, options] of Object.entries({
       'another tenant': { tenant: 'globex' },
-      'a package of edition 5': { edition: 5 },
+      'another module': {},
     })) {
       it(`C4: passes no task of ${name}`, async () => {
         const stage = new ChainStage(scene);
@@ -206,7 +198,7 @@ for (const target of anyDatabase()) {
       const p = `${startOn('in')}${step('a')}${step('b')}<endEvent id="end"/>${flows('start -> a', 'a -> b', 'b -> end')}`;
       const channels = '  - { name: in, transport: http, bind: "POST /in", ack-mode: on-persist }';
       const files = packageFiles({ channels, processes: { p } });
-      await engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}edition: 6\n` });
+      await engine.deploy(files);
       const ids = [];
       while (ids.length < 20) ids.push((await engine.post('/in', {})).body.instanceId);
       await held.run(15);

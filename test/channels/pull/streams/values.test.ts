@@ -173,7 +173,7 @@ for (const target of anyDatabase()) {
       const [first, ...rest] = calls(4);
       const stage = await Stage.deploy(scene.a, { a: null }, [
         first,
-        { parallel: rest.map((step) => [step]) },
+        { parallel: rest.map((step) => [{ ...step, output: step.id }]) },
       ]);
       let count = 0;
       // The three end only once they all run.

@@ -40,7 +40,13 @@ for (const target of testDatabases()) {
     it('a note of progress writes no index, an extension does', async () => {
       const [id = ''] = await seedTasks(database);
       const claimant = { taskId: id, workerId: 'w', tokenHash };
-      await lockTask(database, { taskId: id, workerId: 'w', tokenHash, lockDurationMs: 60_000 });
+      await lockTask(database, {
+        taskId: id,
+        workerId: 'w',
+        tokenHash,
+        lockDurationMs: 60_000,
+        checkedDeploymentId: 'dep-1',
+      });
       assert.deepEqual(await updates((connection) => noteProgress(connection, claimant, '1')), [1, 1]);
       assert.deepEqual(
         await updates((connection) => extendLock(connection, claimant, { lockDurationMs: 60_000 })),
@@ -51,7 +57,13 @@ for (const target of testDatabases()) {
 
     it('who does not hold the lock updates nothing', async () => {
       const [id = ''] = await seedTasks(database);
-      await lockTask(database, { taskId: id, workerId: 'w', tokenHash, lockDurationMs: 60_000 });
+      await lockTask(database, {
+        taskId: id,
+        workerId: 'w',
+        tokenHash,
+        lockDurationMs: 60_000,
+        checkedDeploymentId: 'dep-1',
+      });
       const strangers = [
         { taskId: id, workerId: 'other', tokenHash: null },
         { taskId: id, workerId: 'w', tokenHash: Buffer.alloc(32, 2) },
@@ -68,7 +80,13 @@ for (const target of testDatabases()) {
 
     it('a note is kept as it was written, whatever jsonb would make of it', async () => {
       const [id = ''] = await seedTasks(database);
-      await lockTask(database, { taskId: id, workerId: 'w', tokenHash, lockDurationMs: 60_000 });
+      await lockTask(database, {
+        taskId: id,
+        workerId: 'w',
+        tokenHash,
+        lockDurationMs: 60_000,
+        checkedDeploymentId: 'dep-1',
+      });
       const note = '{"b":1.50,"a":"\\u0000","b":12345678901234567890.0}';
       await noteProgress(database, { taskId: id, workerId: 'w', tokenHash: null }, note);
       assert.deepEqual(await query(database, 'SELECT progress FROM external_task'), [{ progress: note }]);

@@ -75,7 +75,6 @@ for (const target of testDatabases()) {
         tenant: 'acme',
         module: 'shop',
         version: '1',
-        edition: 2,
         files: [{ path: 'package.yaml', content: Buffer.from('') }],
       });
       const start = { processId: 'order', startEventId: 'start', trigger: 1 };

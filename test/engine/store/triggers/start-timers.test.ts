@@ -52,7 +52,6 @@ for (const target of testDatabases()) {
           tenant: 'acme',
           module,
           version: '1',
-          edition: 2,
           files: [{ path: 'p', content: Buffer.from(id) }],
         },
         triggersAt,
