@@ -71,7 +71,7 @@ export const cliCodes = {
   'SUTRA.CLI.FOLDER_NOT_EMPTY': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'The folder for the new package is not empty; nothing was written.',
+    meaning: 'The folder for the package is not empty; nothing was written.',
     remedy: 'Choose another name, or empty the folder.',
   },
   'SUTRA.CLI.FOLDER_UNWRITABLE': {

@@ -20,6 +20,7 @@ import { bufferingOf } from '../engine/deployments/buffering.ts';
 import { CeilingCheck, packageCeilings } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
+import { HoldWatch, type Released } from '../engine/deployments/hold/watch.ts';
 import { inactivePackageCheck } from '../engine/deployments/inactive-packages.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
@@ -66,6 +67,7 @@ import { dismissRemovedWorkers } from './api/tenants/refuse-removed.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
+import { deploymentCommands } from './deployment-commands.ts';
 import { instanceBackfill } from './instance-backfill.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
@@ -175,7 +177,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     ...intakeServices(intake, { database, registry, wakeTimers, wakeSignals: () => signals.wake() }, addJob),
     operations: { wake: () => operations.wake() },
     ...runServices(deps, { registry, deployer, intake, pull, scheduleLoop }),
-    deployments: deploymentCommands(deployer, registry),
+    deployments: deploymentCommands({ database, registry, deployer, watch: loops.holds, access, log }),
     relay,
     httpChannel: http.intake,
     transports,
@@ -237,6 +239,8 @@ function backgroundServices(
   return [
     // This starts first, because the others may judge locks.
     { name: 'outage-grace', phase: 'housekeeping', service: outageGrace },
+    // This starts before the buffer, whose messages it may have to keep.
+    { name: 'holds', phase: 'producer', service: woken.holds },
     { name: 'relay', phase: 'producer', service: woken.relay },
     { name: 'clock', phase: 'producer', service: woken.timerLoop },
     { name: 'start-clock', phase: 'producer', service: woken.startTimerLoop },
@@ -299,8 +303,7 @@ function createTransports(
   const http = httpTransport(deps, access, meter);
   // A stream would stay on this side after its host name has moved to the other.
   registry.removed.onChange((hasSplit) => hasSplit && void pull.streams.moveAll());
-  const isActive = (id: string): boolean =>
-    registry.live().some((each) => each.id === id && each.state === 'active');
+  const isActive = (id: string): boolean => registry.isSettledActive(id);
   const brokers =
     simulation?.brokers ?? brokerTransports(settings, { inbound, isActive, access, database, meter, log });
   return { http, transports: [http.transport, pull.transport, createLocalTransport(), ...brokers] };
@@ -334,6 +337,7 @@ interface Loops {
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
   readonly notices: NoticeLoop;
+  readonly holds: HoldWatch;
   readonly health: Service;
 }
 
@@ -374,6 +378,7 @@ function createLoops(
       meter,
       log,
     }),
+    holds: new HoldWatch({ database, registry, log, released: (work) => wakeReleased(work, loops, pull) }),
     health: health.loop,
   };
   return loops;
@@ -397,6 +402,12 @@ function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['di
   for (const origin of written.withdrawnFrom) dispatcher.services.withdrawn(origin);
   if (written.hasSignals) loops.signals.wake();
   if (written.hasBufferChecks) loops.bufferLoop.wake();
+}
+
+function wakeReleased({ tasks, transports }: Released, loops: Loops, { dispatcher }: PullTransport): void {
+  loops.timerLoop.noticeDue(0);
+  if (transports.size > 0) loops.relay.wake(transports);
+  if (tasks.size > 0) dispatcher.parked(tasks);
 }
 
 function createRegisteredWorker(
@@ -575,22 +586,4 @@ function folderWatch(
     afterPoll: inactivePackageCheck(database, () => deployments.live(), log),
     log,
   });
-}
-
-function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): Services['deployments'] {
-  return {
-    deploy: (...request) => deployer.deploy(...request),
-    report: (model, scope) => deployer.report(model, scope),
-    drain: (deploymentId) => deployer.drain(deploymentId),
-    revive: (deploymentId) => deployer.revive(deploymentId),
-    model: (deploymentId) => registry.model(deploymentId),
-    lazyModel: (deploymentId) => registry.lazyModel(deploymentId),
-    modelsOfTenant: (tenant) => registry.modelsOfTenant(tenant),
-    modelToRun: (deploymentId) => registry.modelToRun(deploymentId),
-    live: () => registry.live(),
-    hasFormerSecrets: (id) => registry.hasFormerSecrets(id),
-    catchUp: (liveIds) => registry.catchUp(liveIds),
-    published: () => deployer.published(),
-    removed: registry.removed,
-  };
 }

@@ -30,6 +30,7 @@ export function createHttpServer(
     channels: services.httpChannel,
     isEngineKey: (value) => identity.isEngineKey(value),
     removedTenantOf: (path) => services.deployments.removed.ofPath(path),
+    heldRefusal: () => services.deployments.holds.refusalIn(null, null),
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => {
       if (services.heldSince !== undefined) refuseWhileHeld(route, call);

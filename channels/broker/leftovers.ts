@@ -24,7 +24,7 @@ const RETRY_MS = 10_000;
 const GIVE_UP_MS = 3_600_000;
 
 export interface LeftoverOptions extends Pick<ConsumerOptions, 'database' | 'access' | 'log'> {
-  /** Returns whether this replica runs the deployment as its module's active version. */
+  /** Returns whether this replica runs the deployment as its module's active version, and no instance of the module is held. */
   readonly isActive: (deploymentId: string) => boolean;
 }
 

@@ -33,11 +33,24 @@ export function upload(
 ): Promise<Row> {
   const body = {
     folderName: basename(resolve(folder)),
-    files: files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') })),
+    files: encoded(files),
   };
   // These are query parameters because an engine that does not know one refuses the request, instead of deploying the package.
   const flags = (['dryRun', 'strict'] as const).filter((name) => options[name]).map((name) => `${name}=true`);
   if (options.accept !== undefined) flags.push(`accept=${options.accept.join(',')}`);
   const query = flags.length === 0 ? '' : `?${flags.join('&')}`;
   return client.post(`/admin/deployments${query}`, body, TIMEOUT_MS);
+}
+
+/** Replaces the files that a deployment runs. */
+export function uploadRepair(client: EngineClient, id: string, files: readonly PackageFile[]): Promise<Row> {
+  return client.post(
+    `/admin/deployments/${encodeURIComponent(id)}/repair`,
+    { files: encoded(files) },
+    TIMEOUT_MS,
+  );
+}
+
+function encoded(files: readonly PackageFile[]): readonly Row[] {
+  return files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') }));
 }

@@ -16,6 +16,7 @@ import { rerunCommand } from './operations/rerun-command.ts';
 import { retryCommand } from './operations/retry-command.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
+import { repairCommands } from './repair-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
@@ -51,6 +52,7 @@ function operateCommands(): readonly Command[] {
     migrateCommand(),
     retryCommand(),
     rerunCommand(),
+    ...repairCommands(),
     ...changeCommands(),
     ...eraseCommands(),
     ...tenantRemovalCommands(),

@@ -63,7 +63,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
     description: 'Inputs that the engine could not process.',
     verbs: ['list', 'show', 'retry', 'discard'],
   },
-  deployment: { description: 'The stored versions of packages.', verbs: ['list'] },
+  deployment: { description: 'The stored versions of packages.', verbs: ['list', 'download', 'repair'] },
   hold: {
     description: 'The work that an engine with --hold would do at once, or twice.',
     verbs: ['show'],

@@ -213,15 +213,21 @@ export function readPackageHead({
   deploymentId,
   files,
   channelRequests,
-  edition,
-}: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests' | 'edition'>): PackageHead | null {
+}: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests'>): PackageHead | null {
   const labels = readIdentity(files, undefined);
   const { identity, noticeChannel } = labels;
   const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
   const declared = channelsOf(file, labels, undefined);
   if (identity === null || declared.findings.some(isError)) return null;
   const { channels } = addImplicitChannels(declared.channels, channelRequests, identity, declared.defaults);
-  return { identity, deploymentId, edition, channels, files, ...(noticeChannel && { noticeChannel }) };
+  return {
+    identity,
+    deploymentId,
+    edition: CURRENT_EDITION,
+    channels,
+    files,
+    ...(noticeChannel && { noticeChannel }),
+  };
 }
 
 /** Of the requests that differ only in their place, the first is enough. */

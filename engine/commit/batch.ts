@@ -19,8 +19,9 @@
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { runWithPauses } from '../../base/steps.ts';
+import { isOfNewerRelease } from '../../definitions/data/values/value-codec.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
-import { isOfNewerRelease } from '../deployments/stored-edition.ts';
+import { isHold } from '../deployments/hold/holds.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable, isTenantRemoved } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
@@ -249,7 +250,7 @@ async function failed(
     for (const turn of turns) answers.push(...(await runBatch([turn], options)));
     return answers;
   }
-  if (isUnreachable || isOfNewerRelease(error) || isTenantRemoved(error))
+  if (isUnreachable || isOfNewerRelease(error) || isHold(error) || isTenantRemoved(error))
     return turns.map(() => ({ kind: 'refused', error }));
   // The database would refuse the same value again, so the sender must not be told to repeat it.
   const refusal = valueRefusal(error);
@@ -336,7 +337,12 @@ async function carry(
   const { planCompletion, retryDefaults } = options;
   // With remembered rows, only attempts and their receipts need the time, and they get it from the database.
   const nowMs = state.time.readMs ?? NaN;
-  const triage = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
+  const triage = new Triage(
+    turns,
+    locked,
+    { nowMs, planCompletion, retryDefaults, models: state.models },
+    state.unreadable,
+  );
   const ready = triage.ready();
   const applied = await applyUnderLocks(ready, state);
   if (state.time.wasAsked) options.remembered.timeAsked();

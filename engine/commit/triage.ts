@@ -7,6 +7,7 @@
  *   completion leaves its task where it is.
  */
 import type { EngineError } from '../../base/engine-error.ts';
+import { isHold } from '../deployments/hold/holds.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { rekeyedNote } from '../store/buffer/messages.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
@@ -50,6 +51,7 @@ export class Triage {
   readonly #turns: readonly TurnRequest[];
   readonly #locked: LockedSettlements;
   readonly #rules: EndRules;
+  readonly #unreadable: ReadonlyMap<string, EngineError>;
   /** This maps a turn's index to the end of its task's attempt, which is written if the turn is applied. */
   readonly #ends = new Map<number, AttemptEnd>();
   readonly #answers = new Map<number, TurnAnswer>();
@@ -61,7 +63,14 @@ export class Triage {
   /** Earlier turns of this batch have taken these stored messages, each of which may be taken only once. */
   readonly #takenMessages = new Set<string>();
 
-  constructor(turns: readonly TurnRequest[], locked: LockedSettlements, rules: EndRules) {
+  /** @param unreadable the refusals of the deployments that do not compile */
+  constructor(
+    turns: readonly TurnRequest[],
+    locked: LockedSettlements,
+    rules: EndRules,
+    unreadable: ReadonlyMap<string, EngineError>,
+  ) {
+    this.#unreadable = unreadable;
     this.#turns = turns;
     this.#locked = locked;
     this.#rules = rules;
@@ -157,6 +166,13 @@ export class Triage {
       this.#takenTasks.has(taskId) ||
       this.#migrated.has(known.task?.instanceId ?? '');
     const decision = isBusy ? BUSY : endAttempt(known, call, this.#rules);
+    // Without the model a report can be neither checked nor searched for secrets.
+    const hold = this.#unreadable.get((known.task ?? known.receipts[0])?.deploymentId ?? '');
+    const isJudged = decision.kind === 'end' || decision.kind === 'invalid';
+    if (hold !== undefined && isJudged && call.action.kind !== 'lockLost') {
+      this.#answers.set(index, this.#reject(call, hold));
+      return null;
+    }
     if (decision.kind !== 'end') {
       this.#answers.set(index, decision.kind === 'invalid' ? this.#reject(call, decision.error) : decision);
       return null;
@@ -180,6 +196,7 @@ export class Triage {
 
   #reject(call: TaskSettlement, cause: EngineError): TurnAnswer {
     this.#rejected.push(call.taskId);
+    if (isHold(cause)) return { kind: 'refused', error: cause };
     return {
       kind: 'refused',
       error: rejectedOutcome(call.taskId, (outcomeOf(call) ?? call.action).kind, cause),

@@ -14,19 +14,28 @@ export const deploymentCodes = {
     meaning: 'There is no deployment of that id.',
     remedy: 'List the deployments with GET /sutra/deployments.',
   },
-  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN': {
-    httpStatus: 503,
-    retry: 'after-change',
-    meaning: 'A newer release stored the deployment, in an edition that this replica does not know.',
-    remedy:
-      'Nothing was changed, and other deployments keep running. Upgrade this replica, or send the request to a newer one.',
-  },
   'SUTRA.DEPLOYMENT.UNREADABLE': {
     httpStatus: 503,
     retry: 'safe',
     meaning:
-      'The request needed a draining version whose stored files do not compile. The replica now stops serving that version.',
-    remedy: 'Send the request again. The log line deployment-unreadable names the errors in the files.',
+      'The stored files of a deployment no longer compile. Its instances are held: nothing of them has changed, and their work waits.',
+    remedy:
+      'Get the files with `sutra deployment download`, correct what the incident quotes, and run `sutra deployment repair`. Then send the request again.',
+  },
+  'SUTRA.DEPLOYMENT.INSTANCE_MISFIT': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning:
+      'An instance needs an element that its model lacks, or has in another form. It is held: nothing of it has changed, and its work waits.',
+    remedy:
+      'Get the files with `sutra deployment download`, restore the element that the incident names, and run `sutra deployment repair`. Then send the request again.',
+  },
+  'SUTRA.DEPLOYMENT.REPAIR_REFUSED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The files of a repair have other labels, would show a sensitive variable, or make a change that only a new version can.',
+    remedy: 'Nothing was changed. Undo the change that the message names.',
   },
   'SUTRA.DEPLOYMENT.TARGET_INVALID': {
     httpStatus: 409,

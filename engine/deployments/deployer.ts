@@ -154,6 +154,17 @@ export class Deployer {
     return [...registry.withEnvironment(model).faults, ...missingSecrets(model, access), ...conflicts];
   }
 
+  /** Refuses the files of a repair if this engine cannot or may not run them. @param isLive a retired deployment binds nothing */
+  async checkRunnable(compiled: PackageModel, scope: Scope, isLive: boolean): Promise<void> {
+    const { model, faults } = this.#options.registry.withEnvironment(compiled);
+    await this.#checkTransports(model);
+    await this.#checkFunctions(model);
+    checkAccess(model, this.#options.access);
+    if (faults.some(({ code }) => model.isOriginalFormat !== true || code !== VARIABLE_UNSET))
+      throw invalid(faults);
+    if (isLive) this.#checkBinds(model, scope);
+  }
+
   /** Runs the checks that change nothing. */
   async #check(
     files: readonly PackageFile[],
@@ -369,7 +380,7 @@ function named(findings: readonly Finding[], { files }: PackageModel): Promise<r
 }
 
 /** @param warnings the report that the package would have had, so that one request names everything that a replica lacks */
-function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []): EngineError {
+export function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []): EngineError {
   const errors = findings.filter((finding) => finding.severity === 'error');
   const first = errors[0];
   // A file that was not read is often the cause: a model in the wrong folder, a misspelt channels.yaml.

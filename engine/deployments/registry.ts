@@ -7,14 +7,14 @@
  * G4 A replica may start an instance on a deployment before it hears that the deployment is draining. So a deployment retires
  * only after draining for `retireGraceMs`. Replicas then check for such late starts for a while, and make the deployment drain
  * again if they find one.
- * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it, are
- * refused, so that no other version takes them in its place.
- * G6 A draining deployment with a stored summary is served by a lazy model, and is compiled when it is first needed. If it then
- * fails to compile, it is no longer served.
- * G7 A package that is deployed again after its tenant's removal has its earlier id, but may have another edition and other tables.
- * A replica may have missed the removal, so it compares those whenever a deployment has been activated.
+ * G5 A deployment that does not compile is not served, and its instances are held (`hold/holds.ts`).
+ * G6 A draining deployment with a stored summary is served by a lazy model, and is compiled when it is first needed. A summary
+ * counts only for the release and the files that it was made from.
+ * G7 An id may come to stand for other files or tables: after a repair, and when a package is deployed again after its tenant's
+ * removal. So a replica compares those whenever a deployment has another revision or has been activated.
  */
 import { performance } from 'node:perf_hooks';
+import { isDeepStrictEqual } from 'node:util';
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -22,14 +22,13 @@ import { packageVersion } from '../../base/package-version.ts';
 import { runAtOnce, runInSlices, type Steps } from '../../base/steps.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
-import { CURRENT_EDITION, type Edition } from '../../definitions/edition.ts';
 import type { StoreTable } from '../../definitions/model/data-store.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { STORES_FILE } from '../../definitions/package/data-stores.ts';
+import { deployedFiles, deploymentIdOf } from '../../definitions/package/identity.ts';
 import { packageSteps, readPackageHead } from '../../definitions/package/package.ts';
 import { withStoreTables } from '../../definitions/package/store-uses.ts';
 import { withEnvironment, type ReadVariable } from '../../definitions/package/with-environment.ts';
-import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
@@ -42,10 +41,12 @@ import {
 } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import { listFormerSecrets } from '../store/instances/migrated-instances.ts';
-import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
+import { readDeployment } from '../store/queries/deployments.ts';
+import { readRevision } from '../store/runnable-files.ts';
 import { listServedDeployments, readRunChannelFiles, type ServedRow } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
+import { Holds, unreadableRefusal } from './hold/holds.ts';
 import { lazyModel, summaryText, type StoredSummary } from './lazy-model.ts';
 import { RemovedTenants } from './removed-tenants.ts';
 import {
@@ -56,7 +57,6 @@ import {
   type RoutingTable,
 } from './routing.ts';
 import { ServiceCatalog } from './service-catalog.ts';
-import { isOfNewerRelease } from './stored-edition.ts';
 import { VersionHeap } from './version-heap.ts';
 
 export interface RegistryOptions {
@@ -79,11 +79,23 @@ export interface RegistryOptions {
   readonly isHeld?: boolean;
 }
 
-interface StoredPackage {
-  readonly files: readonly PackageFile[];
-  readonly edition: Edition;
-  readonly isGenerated: boolean;
+/** These tell whether a cached model is still the stored one (G7). */
+interface StoredTerms {
+  readonly revision: number;
+  /** The hash of the files. It equals the deployment's id unless they have been replaced. */
+  readonly hash: string;
   readonly tables: ReadonlyMap<string, StoreTable>;
+}
+
+interface StoredPackage extends StoredTerms {
+  readonly files: readonly PackageFile[];
+  readonly isGenerated: boolean;
+}
+
+/** The files of a live deployment, as this replica has loaded them. */
+export interface RunnableFiles extends Pick<ServedRow, 'id' | 'revision' | 'checkedFiles'> {
+  /** It is null if they do not compile. */
+  readonly hash: string | null;
 }
 
 /** At most this many models of retired deployments stay cached, for late turns of their instances. None stays if the heap is short. */
@@ -105,17 +117,19 @@ export class DeploymentRegistry implements Service {
   readonly services: ServiceCatalog;
   readonly heap: VersionHeap;
   readonly removed: RemovedTenants;
+  readonly holds = new Holds();
+  /** The sum of all revisions that this replica has caught up with. */
+  revisionCount = 0;
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   /** The packages of those `#models` that are still lazy. */
   readonly #uncompiled = new Map<string, StoredPackage>();
-  /** The `storedTermsOf` each of the `#models` that was read from the database (G7). */
-  readonly #storedTerms = new Map<string, string>();
+  /** The terms of each model that was read from the database, and of each of the `#broken`. */
+  readonly #storedTerms = new Map<string, StoredTerms>();
   readonly #release = packageVersion();
-  readonly #broken = new Set<string>();
-  /** The refusals of deployments of unknown editions, by id. */
-  readonly #newer = new Map<string, EngineError>();
-  #liveNewer: readonly DeploymentRow[] = [];
+  /** The refusals of the deployments that do not compile, by id. */
+  readonly #broken = new Map<string, EngineError>();
+  #runnable: readonly RunnableFiles[] = [];
   readonly #bound: BoundVersions;
   #live: readonly LiveDeployment[] = [];
   #table: RoutingTable = new Map();
@@ -159,24 +173,28 @@ export class DeploymentRegistry implements Service {
     return this.#formerSecretIds.has(deploymentId);
   }
 
-  route(tenant: string, module: string, channel: string): ChannelRoute | undefined {
-    if (this.#liveNewer.length > 0) this.refuseNewer(tenant, module);
-    return routeOf(this.#table, tenant, module, channel);
+  runnable(): readonly RunnableFiles[] {
+    return this.#runnable;
+  }
+
+  /** Whether the deployment is active, and no held instance of its module may need a channel that it lacks. */
+  isSettledActive(deploymentId: string): boolean {
+    const identity = this.#live.find(({ id, state }) => id === deploymentId && state === 'active')?.model
+      .identity;
+    return identity !== undefined && this.holds.refusalIn(identity.tenant, identity.module) === null;
+  }
+
+  isBroken(deploymentId: string): boolean {
+    return this.#broken.has(deploymentId);
   }
 
   /**
-   * Refuses if the module has a live deployment of a newer release (G5). A null tenant or module matches any.
-   * @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN
+   * @param isAnswer the answer to a call can reach only its own instance, whatever has become of the module's active deployment
+   * @throws EngineError SUTRA.DEPLOYMENT.UNREADABLE
    */
-  refuseNewer(tenant: string | null, module: string | null, scope: Scope = null): void {
-    const row = this.#liveNewer.find(
-      (each) =>
-        each.tenant === (tenant ?? each.tenant) &&
-        each.module === (module ?? each.module) &&
-        isInScope(scope, each),
-    );
-    const refusal = this.#newer.get(row?.id ?? '');
-    if (refusal !== undefined) throw refusal;
+  route(tenant: string, module: string, channel: string, isAnswer = false): ChannelRoute | undefined {
+    if (!isAnswer) this.holds.refuseActive(tenant, module);
+    return routeOf(this.#table, tenant, module, channel);
   }
 
   /** Returns the model if this replica has it. It may be lazy. */
@@ -199,7 +217,7 @@ export class DeploymentRegistry implements Service {
     runner: StatementRunner = this.#options.database,
   ): Promise<PackageModel | null> {
     const known = this.compiledModel(deploymentId);
-    if (known !== undefined) return known;
+    if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
     const stored = this.#uncompiled.get(deploymentId) ?? (await this.#read(deploymentId, runner));
     return stored && runInSlices(this.#compile(deploymentId, stored));
   }
@@ -208,16 +226,21 @@ export class DeploymentRegistry implements Service {
   async lazyModel(deploymentId: string): Promise<PackageModel | null> {
     const { database } = this.#options;
     const known = this.#models.get(deploymentId);
-    if (known !== undefined) return known;
-    const row = await readDeploymentSummary(database, deploymentId, this.#release);
-    const stored = row && (await this.#read(deploymentId, database));
-    if (row !== null && stored !== null) {
+    if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
+    const stored = await this.#read(deploymentId, database);
+    if (stored === null) return null;
+    const row = await readDeploymentSummary(database, deploymentId, this.#summaryKey(deploymentId, stored));
+    if (row !== null) {
       // A compilation that runs at once cannot wait for the library.
       await prepareXsd(stored.files);
-      if (!this.#models.has(deploymentId))
+      if (!this.#models.has(deploymentId) && !this.#broken.has(deploymentId))
         this.#keepLazy(deploymentId, stored, JSON.parse(row.summary) as StoredSummary);
     }
-    return this.#models.get(deploymentId) ?? this.model(deploymentId);
+    return this.#models.get(deploymentId) ?? runInSlices(this.#compile(deploymentId, stored));
+  }
+
+  #summaryKey(deploymentId: string, { hash }: StoredTerms): string {
+    return hash === deploymentId ? this.#release : `${this.#release} ${hash}`;
   }
 
   /** Returns the compiled models of the tenant's live deployments. */
@@ -248,56 +271,63 @@ export class DeploymentRegistry implements Service {
   }
 
   async #read(deploymentId: string, runner: StatementRunner): Promise<StoredPackage | null> {
-    if (this.#broken.has(deploymentId)) return null;
+    // The revision is read first, so that files are never taken for newer than they are.
+    const revision = (await readRevision(runner, deploymentId))?.revision ?? 0;
     const deployed = await readDeploymentFiles(runner, deploymentId);
     const isGenerated = deployed.length === 0;
     const files = isGenerated ? await readRunChannelFiles(runner, deploymentId) : deployed;
     if (files.length === 0) return null;
-    try {
-      const edition = CURRENT_EDITION;
-      const hasStores = files.some(({ path }) => path === STORES_FILE);
-      const tables = hasStores ? await readStoreTables(runner, deploymentId) : new Map<string, StoreTable>();
-      return { files, edition, isGenerated, tables };
-    } catch (error) {
-      if (!isOfNewerRelease(error)) throw error;
-      this.#broken.add(deploymentId);
-      this.#newer.set(deploymentId, error);
-      this.#options.log.error('deployment-unreadable', {
-        deploymentId,
-        code: error.code,
-        message: error.message,
-      });
-      return null;
-    }
+    const hasStores = files.some(({ path }) => path === STORES_FILE);
+    const tables = hasStores ? await readStoreTables(runner, deploymentId) : new Map<string, StoreTable>();
+    return { files, isGenerated, tables, revision, hash: deploymentIdOf(deployedFiles(files)) };
   }
 
-  /** Loads the model for a caller that must run it. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  /** Replaces what is cached of the deployment if that is no longer stored (G7). */
+  async #reload(deploymentId: string): Promise<void> {
+    const stored = await this.#read(deploymentId, this.#options.database);
+    const known = this.#storedTerms.get(deploymentId);
+    if (stored === null || known === undefined) return;
+    if (stored.hash === known.hash && isDeepStrictEqual(stored.tables, known.tables)) {
+      this.#storedTerms.set(deploymentId, termsOf(stored));
+      return;
+    }
+    await prepareXsd(stored.files);
+    // This does not pause, because a turn under way would take a missing model for an unknown channel.
+    this.#forget(deploymentId);
+    runAtOnce(this.#compile(deploymentId, stored));
+    this.#signature = '';
+  }
+
+  /** Loads the model for a caller that must run it. @throws EngineError SUTRA.DEPLOYMENT.UNREADABLE */
   async modelToRun(deploymentId: string, runner?: StatementRunner): Promise<PackageModel | null> {
     const model = this.compiledModel(deploymentId) ?? (await this.model(deploymentId, runner));
-    const refusal = this.#newer.get(deploymentId);
+    const refusal = this.#broken.get(deploymentId);
     if (refusal !== undefined) throw refusal;
-    return model;
+    // A repair may have been loaded since the model was found missing.
+    return model ?? this.compiledModel(deploymentId) ?? null;
   }
 
-  *#compile(deploymentId: string, { files, tables, ...options }: StoredPackage): Steps<PackageModel | null> {
+  *#compile(deploymentId: string, stored: StoredPackage): Steps<PackageModel | null> {
+    const { files, tables, isGenerated } = stored;
     // Another caller may have compiled it while this one waited for its turn, or while these steps were paused.
     const isSettled = (): boolean =>
       this.#broken.has(deploymentId) || this.compiledModel(deploymentId) !== undefined;
     if (isSettled()) return this.compiledModel(deploymentId) ?? null;
     const parts = this.heap.newParts(true);
-    const { model, findings } = yield* packageSteps(files, { parts, storedId: deploymentId, ...options });
+    const { model, findings } = yield* packageSteps(files, { parts, storedId: deploymentId, isGenerated });
     if (isSettled()) return this.compiledModel(deploymentId) ?? null;
     const wasLazy = this.#uncompiled.delete(deploymentId);
     if (model === null) {
-      this.#broken.add(deploymentId);
       this.#forget(deploymentId);
+      this.#broken.set(deploymentId, unreadableRefusal(deploymentId, findings));
+      this.#storedTerms.set(deploymentId, termsOf(stored));
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
       if (wasLazy) this.notify();
       return null;
     }
     const here = withStoreTables(this.withEnvironment(model).model, tables);
     this.heap.add(deploymentId, parts);
-    this.#storedTerms.set(deploymentId, storedTermsOf({ tables, ...options }));
+    this.#storedTerms.set(deploymentId, termsOf(stored));
     if (wasLazy) {
       this.#models.set(deploymentId, here);
       this.#options.log.info('deployment-loaded', { deploymentId });
@@ -308,18 +338,20 @@ export class DeploymentRegistry implements Service {
   #keepLazy(deploymentId: string, { files, ...rest }: StoredPackage, summary: StoredSummary): void {
     const parts = this.heap.newParts(true);
     const stored = { files: files.map((file) => parts.shareFile(file)), ...rest };
-    const head = readPackageHead({ deploymentId, channelRequests: summary.channelRequests, ...stored });
+    const head = readPackageHead({
+      deploymentId,
+      channelRequests: summary.channelRequests,
+      files: stored.files,
+    });
     if (head === null) return;
     const compiled = (): PackageModel => {
       const model = this.compiledModel(deploymentId) ?? runAtOnce(this.#compile(deploymentId, stored));
       if (model !== null) return model;
-      throw new EngineError('SUTRA.DEPLOYMENT.UNREADABLE', `Deployment ${deploymentId} no longer compiles.`, {
-        attributes: { deploymentId, retryable: true },
-      });
+      throw this.#broken.get(deploymentId) ?? unreadableRefusal(deploymentId, []);
     };
     this.heap.add(deploymentId, parts, summary.partSizes);
     this.#uncompiled.set(deploymentId, stored);
-    this.#storedTerms.set(deploymentId, storedTermsOf(stored));
+    this.#storedTerms.set(deploymentId, termsOf(stored));
     this.keep(lazyModel(withEnvironment(head, this.#options.readVariable).model, summary, compiled));
   }
 
@@ -375,27 +407,30 @@ export class DeploymentRegistry implements Service {
   async #syncOnce(): Promise<void> {
     const askedAt = performance.now();
     const listed = await listServedDeployments(this.#options.database);
-    const rows = listed.filter((row) => row.state !== 'removed');
+    const rows = listed.filter((row): row is ServedRow => row.state === 'active' || row.state === 'draining');
     await this.removed.polled(listed.filter((row) => row.state === 'removed').map(({ id }) => id));
     // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesHash, askedAt));
+    for (const { id, revision } of listed)
+      if ((this.#storedTerms.get(id)?.revision ?? revision) !== revision) await this.#reload(id);
+    this.revisionCount = listed.reduce((sum, { revision }) => sum + revision, 0);
     const signature = JSON.stringify([
       this.#broken.size,
-      rows.map((row) => [row.id, row.state, row.deployedAt]),
+      rows.map((row) => [row.id, row.state, row.deployedAt, row.revision]),
     ]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
     // A mark matters only once the version that the secrets came from has retired, which changes the signature.
     this.#formerSecretIds = new Set(await listFormerSecrets(this.#options.database));
     const loaded: LiveDeployment[] = [];
-    const publishedAt = new Map(this.#live.map(({ id, deployedAt }) => [id, deployedAt.getTime()]));
+    const published = new Map(this.#live.map(({ id, deployedAt }) => [id, deployedAt.getTime()]));
     for (const row of rows) {
-      const model = await this.#modelToServe(row, publishedAt.get(row.id) === row.deployedAt.getTime());
+      const model = await this.#modelToServe(row, published.get(row.id) === row.deployedAt.getTime());
       if (model !== null) loaded.push({ model, hasFormerSecrets: this.hasFormerSecrets(row.id), ...row });
     }
-    const newer = await Promise.all(
+    const unreadable = await Promise.all(
       rows
-        .filter(({ id }) => this.#newer.has(id))
+        .filter(({ id }) => this.#broken.has(id))
         .map(({ id }) => readDeployment(this.#options.database, id)),
     );
     const live = await this.#bound.follow(loaded.sort(byPreference));
@@ -407,7 +442,8 @@ export class DeploymentRegistry implements Service {
       if (!isDraining(deployment)) await this.#options.prepareChecks?.(deployment.model);
     this.#signature = signature;
     this.#live = live;
-    this.#liveNewer = newer.filter((row) => row !== null);
+    this.holds.unreadable = unreadable.filter((row) => row !== null);
+    this.#runnable = rows.flatMap((row) => this.#runnableOf(row));
     this.#table = buildRoutingTable(live);
     this.#forgetRetired();
     this.#options.log.info('deployments-live', {
@@ -416,6 +452,13 @@ export class DeploymentRegistry implements Service {
       compiledFiles: this.heap.compiledFileCount,
     });
     this.#options.changed(live, this.services);
+    this.holds.onChange();
+  }
+
+  #runnableOf({ id, checkedFiles, generatedFor }: ServedRow): RunnableFiles | [] {
+    const terms = this.#storedTerms.get(id);
+    if (terms === undefined || generatedFor !== null) return [];
+    return { id, revision: terms.revision, checkedFiles, hash: this.#broken.has(id) ? null : terms.hash };
   }
 
   /** Also stores the summary of a deployment that this replica has compiled, when it first serves it. */
@@ -424,16 +467,15 @@ export class DeploymentRegistry implements Service {
     isPublished: boolean,
   ): Promise<PackageModel | null> {
     if (generatedFor !== null) return this.model(id);
-    if (!isPublished && this.#storedTerms.has(id)) {
-      const stored = await this.#read(id, this.#options.database);
-      if (stored !== null && storedTermsOf(stored) !== this.#storedTerms.get(id)) this.#forget(id);
-    }
+    if (!isPublished && this.#storedTerms.has(id)) await this.#reload(id);
     const model = await (state === 'active' ? this.model(id) : this.lazyModel(id));
-    if (model === null || isPublished || this.#uncompiled.has(id)) return model;
+    const terms = this.#storedTerms.get(id);
+    const isKnown = isPublished && this.#runnable.some((each) => each.id === id && each.hash === terms?.hash);
+    if (model === null || terms === undefined || isKnown || this.#uncompiled.has(id)) return model;
     const summary = summaryText(model, this.heap.sizesOf(id));
     // Without its summary a version only takes longer to load, so a failure must not keep it from being served.
-    await writeDeploymentSummary(this.#options.database, id, this.#release, summary).catch((error: unknown) =>
-      this.#logFailure(error),
+    await writeDeploymentSummary(this.#options.database, id, this.#summaryKey(id, terms), summary).catch(
+      (error: unknown) => this.#logFailure(error),
     );
     return model;
   }
@@ -459,6 +501,7 @@ export class DeploymentRegistry implements Service {
     this.#models.delete(deploymentId);
     this.#uncompiled.delete(deploymentId);
     this.#storedTerms.delete(deploymentId);
+    this.#broken.delete(deploymentId);
     this.heap.remove(deploymentId);
   }
 
@@ -475,7 +518,9 @@ export class DeploymentRegistry implements Service {
   }
 
   async #retire(): Promise<void> {
-    if (this.#options.isHeld === true || !this.#live.some(isDraining)) return;
+    const isOneDraining =
+      this.#live.some(isDraining) || this.holds.unreadable.some(({ state }) => state === 'draining');
+    if (this.#options.isHeld === true || !isOneDraining) return;
     const { database, pollIntervalMs, retireGraceMs = defaultGraceMs(pollIntervalMs) } = this.#options;
     const { keptIds } = await this.#bound.keep();
     for (const deploymentId of await retireDeployments(database, retireGraceMs, keptIds)) {
@@ -499,8 +544,9 @@ export class DeploymentRegistry implements Service {
   }
 }
 
-function storedTermsOf({ edition, tables }: Pick<StoredPackage, 'edition' | 'tables'>): string {
-  return JSON.stringify([edition, [...tables]]);
+/** Leaves out the files, whose compiled parts may be released. */
+function termsOf({ revision, hash, tables }: StoredTerms): StoredTerms {
+  return { revision, hash, tables };
 }
 
 function isDraining({ state, generatedFor = null }: LiveDeployment): boolean {

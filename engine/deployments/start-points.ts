@@ -204,9 +204,9 @@ export function processToStart(
  * Returns the named tenant, or else the only tenant that has deployments, or null if nothing is deployed.
  * @throws EngineError SUTRA.TENANT.AMBIGUOUS
  */
-export function tenantOf(deployments: readonly LiveDeployment[], named: string | null): string | null {
+export function tenantOf(deployedTenants: readonly string[], named: string | null): string | null {
   if (named !== null) return named;
-  const tenants = [...new Set(deployments.map(({ model }) => model.identity.tenant))].sort();
+  const tenants = [...new Set(deployedTenants)].sort();
   if (tenants.length <= 1) return tenants[0] ?? null;
   throw new EngineError(
     'SUTRA.TENANT.AMBIGUOUS',

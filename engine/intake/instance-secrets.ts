@@ -4,6 +4,7 @@ import { secretsOf, type ProcessOf, type Secrets } from '../core/hiding/snapshot
 import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
+import type { Holds } from '../deployments/hold/holds.ts';
 import type { LiveModels } from '../deployments/plain-deployments.ts';
 import type { RemovedTenants } from '../deployments/removed-tenants.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -18,6 +19,7 @@ export interface SensitiveDeps {
     model(deploymentId: string): Promise<PackageModel | null>;
     live(): LiveModels;
     hasFormerSecrets(deploymentId: string): boolean;
+    readonly holds: Pick<Holds, 'unreadable' | 'hasUnreadable'>;
     readonly removed: Pick<RemovedTenants, 'has' | 'isDeleting'>;
   };
 }

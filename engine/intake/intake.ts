@@ -6,7 +6,6 @@
  * as the first message.
  */
 import { databaseNowMs } from '../../base/database-time.ts';
-import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
@@ -79,6 +78,7 @@ import { publicationRequest, withChecked, type PublicationDeps } from './publica
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
 import { StartRequests } from './requests/start-requests.ts';
+import { requireRoute } from './require-route.ts';
 import { Reruns } from './rerun/reruns.ts';
 import { responseTurn } from './response-turn.ts';
 import { SentMessages } from './sent-messages.ts';
@@ -162,6 +162,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const batchOptions = {
       database: options.database,
       loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
+      holds: options.deployments.holds,
       liveDeployments: () => options.deployments.live(),
       planCompletion: planCompletion(options.deployments, options.settings.feel, options.log),
       outboxRowOf: this.outboxRowOf,
@@ -455,7 +456,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       contentType: response === null ? delivery.contentType : response.contentType,
       body: response?.body ?? delivery.body,
     };
-    const route = this.#routeOf(inbound);
+    const route = this.#routeOf(inbound, response !== null);
     const deps = { ...this.#publicationDeps(), ...this.#options, reader: this.#reader };
     const request =
       response === null
@@ -466,14 +467,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return settledTurn(answer);
   }
 
-  #routeOf(delivery: InboundDelivery): ChannelRoute {
-    const route = this.#options.deployments.route(delivery.tenant, delivery.module, delivery.channel);
-    if (route !== undefined) return route;
-    throw new EngineError(
-      'SUTRA.INBOUND.CHANNEL_UNKNOWN',
-      `No live deployment of ${delivery.tenant}/${delivery.module} declares channel ${delivery.channel}.`,
-      { attributes: { channel: delivery.channel, retryable: false } },
-    );
+  #routeOf(delivery: InboundDelivery, isAnswer = false): ChannelRoute {
+    return requireRoute(this.#options.deployments, delivery, isAnswer);
   }
 
   async #decode(route: ChannelRoute, delivery: InboundDelivery): Promise<InboundMessage> {
@@ -504,7 +499,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       isAwaited && ackMode === 'on-complete' ? requestIdOf(route.channel, replyTo.dedupKey) : null;
     const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const keyed = requestId === null ? plain : { requestId, ...plain };
-    const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
+    const { targets, isBroadcast } = this.#options.deployments.holds.finding(route, () =>
+      planMessage(route, starts, keyed, budget, replyTo),
+    );
     const { isImpatient } = delivery;
     const shardKey = shardKeyOf(key, targets);
     const submissionId = submissionIdOf(delivery.headers);

@@ -16,7 +16,7 @@ import { inboxKeyOf, startsOf } from '../turns/message-targets.ts';
 import type { BufferPlan, Target, TurnKey, TurnRequest } from '../turns/turn.ts';
 
 export interface PublicationDeps {
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live'>;
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live' | 'holds'>;
   /** @throws EngineError when the channel refuses the body. */
   readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => Promise<InboundMessage>;
   readonly budget: () => TurnBudget;
@@ -43,6 +43,7 @@ export async function publicationRequest(
   stored: StoredMessage | null,
 ): Promise<TurnRequest & { readonly buffer: BufferPlan }> {
   const { tenant, channel, headers } = delivery;
+  deployments.holds.refuseUnaddressed(tenant);
   const correlationKey = headers['correlation-key'] ?? '';
   const targets: Target[] = [];
   const inboxKeys: TurnKey[] = [];

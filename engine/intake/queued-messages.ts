@@ -8,6 +8,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
+import { isHold } from '../deployments/hold/holds.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type {
@@ -208,12 +209,12 @@ export class QueuedMessages implements QueuePort {
     }
   }
 
-  /** Returns undefined for an unknown channel, and also while only a newer release can read its module. */
+  /** Returns undefined for an unknown channel, and also while its module's active deployment does not compile. */
   #routeOf({ tenant, module, channel }: ChannelName): ChannelRoute | undefined {
     try {
       return this.#options.deployments.route(tenant, module, channel);
     } catch (error) {
-      if (errorLabel(error) === 'SUTRA.DEPLOYMENT.EDITION_UNKNOWN') return undefined;
+      if (isHold(error)) return undefined;
       throw error;
     }
   }

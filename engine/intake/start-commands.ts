@@ -50,7 +50,7 @@ import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
-  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer' | 'sync' | 'removed'>;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'holds' | 'sync' | 'removed'>;
   readonly starts: Pick<
     ProcessStarts,
     'startProcess' | 'importInstance' | 'startByConditions' | 'runTimerStart'
@@ -181,7 +181,8 @@ export class StartCommands {
 
   #timerStartOf(request: TimerStartRequest, scope: Scope, counts: StartPredicate = () => true): TimerStart {
     const matching = this.timerStarts(request, scope).filter(counts);
-    if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
+    if (matching.length === 0)
+      this.#options.registry.holds.refuseActive(request.tenant, request.module, scope);
     return onlyTimerStart(matching, request.processId);
   }
 
@@ -196,7 +197,8 @@ export class StartCommands {
     const isKnown = deployments.some(
       ({ state, model }) => state === 'active' && model.processes.has(request.processId),
     );
-    if (!isKnown || request.module !== null) registry.refuseNewer(request.tenant, request.module, scope);
+    if (!isKnown || request.module !== null)
+      registry.holds.refuseActive(request.tenant, request.module, scope);
     const process = processToStart(deployments, request);
     this.#options.rate?.take(process.tenant);
     return process;
@@ -212,6 +214,7 @@ export class StartCommands {
     const targetTenant = this.#tenantOf(tenant, scope);
     if (targetTenant === null) return { started: [], failed: [], isDuplicate: false };
     requireTenant(scope, targetTenant);
+    this.#options.registry.holds.refuseActive(targetTenant, null, scope);
     const conditional = conditionalStartsOf(this.#live(scope), targetTenant);
     // The request can only be meant for modules that the caller's grants leave out.
     if (conditional.length === 0 && conditionalStartsOf(this.#live(null), targetTenant).length > 0)
@@ -265,7 +268,13 @@ export class StartCommands {
 
   /** Returns null if the caller's tenants have no deployment. A grant for channels covers no deployment, but still names a tenant. */
   #tenantOf(named: string | null, scope: Scope): string | null {
-    const tenant = tenantOf(this.#live(scope), named) ?? tenantOf(this.#live(wholeTenants(scope)), null);
+    const { holds } = this.#options.registry;
+    // The held instances of a deployment that does not compile wait for signals too.
+    const tenantsIn = (reach: Scope): readonly string[] =>
+      [...this.#live(reach).map(({ model }) => model.identity), ...holds.unreadable]
+        .filter((place) => isInScope(reach, place))
+        .map(({ tenant }) => tenant);
+    const tenant = tenantOf(tenantsIn(scope), named) ?? tenantOf(tenantsIn(wholeTenants(scope)), null);
     // Without this, a request that is meant for the removed tenant would succeed, and reach nobody.
     if (tenant === null) this.#options.registry.removed.refuseAnyIn(scope);
     return tenant;

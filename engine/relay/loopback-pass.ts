@@ -9,7 +9,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { DueRows, pageOf, type RowSource } from '../scheduler/due-rows.ts';
-import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { awaitsRepair, errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { PositionedScan } from '../scheduler/scan-position.ts';
 import { openDelivery, peekSealedDeliveries } from '../store/outbox/delivery.ts';
 import type { SettledTurn } from '../turns/ports.ts';
@@ -53,7 +53,7 @@ export class LoopbackPass implements DeliveryPass {
       return await loopback.deliverFromOutbox(delivery, null);
     } catch (error) {
       const kind = refusalKind(error);
-      if (kind === 'outage' || kind === 'pressed') throw error;
+      if (kind === 'outage' || kind === 'pressed' || awaitsRepair(error)) throw error;
       if (kind === 'refused' && error instanceof EngineError) {
         await settlement.failed(delivery, engineFailure(error.message, error.code));
       } else {

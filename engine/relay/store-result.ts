@@ -13,7 +13,7 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
 import type { Delivery, DeliveryFailure, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
-import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { awaitsRepair, errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseLostSuccess, raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { OTHER_RESULT, verdictOnResolution } from '../store/instances/history-search.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
@@ -133,7 +133,7 @@ async function enterAnswer(
     return null;
   } catch (error) {
     const kind = refusalKind(error);
-    if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
+    if (kind === 'outage' || kind === 'pressed' || awaitsRepair(error)) return errorLabel(error);
     const failure =
       kind === 'refused' && error instanceof EngineError
         ? failureOfRefusal(error, answer)

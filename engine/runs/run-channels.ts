@@ -43,7 +43,7 @@ export interface ServedChannel {
 
 export interface RunChannelsOptions {
   readonly database: Database;
-  readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep'>;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep' | 'holds'>;
   readonly ceilings: TaskCeilings;
   readonly ceilingGuard: CeilingGuard;
   readonly refusesMisplacedJobs: boolean;
@@ -106,6 +106,8 @@ export class RunChannels {
   /** @throws EngineError SUTRA.RUN.CHANNEL_INVALID, SUTRA.RUN.TOO_MANY_CHANNELS */
   async forJob(address: ChannelAddress): Promise<ServedChannel> {
     refuseReserved(address);
+    // The package may declare the channel, and a generated one would lack its contract.
+    this.#options.registry.holds.refuseActive(address.tenant, address.module);
     const key = keyOf(address);
     const make = (): Promise<ServedChannel> => this.#make(address).finally(() => this.#making.delete(key));
     const served = this.#index().get(key) ?? (await getOrAdd(this.#making, key, make));

@@ -9,7 +9,7 @@
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { SettledTurn } from '../turns/ports.ts';
 import { Cooldown, MAX_SET_ASIDE } from './cooldown.ts';
-import { isEngineFull, refusalKind } from './refusal.ts';
+import { awaitsRepair, isEngineFull, refusalKind } from './refusal.ts';
 
 /** So many rows are taken together, so that their turns share commits. This is a guess. */
 const PAGE_ROWS = 200;
@@ -112,7 +112,7 @@ export class DueRows<Row> {
       const kind = refusalKind(error);
       if (kind === 'outage') throw error;
       if (isEngineFull(error)) page.isEngineFull = true;
-      else if (kind === 'pressed') page.busyGroups.add(group);
+      else if (kind === 'pressed' || awaitsRepair(error)) page.busyGroups.add(group);
       else {
         this.#failed.put(key);
         this.#source.failed(row, error);

@@ -1,6 +1,7 @@
 /** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
+import { HOLD_CODES } from '../store/instances/holds.ts';
 import { intakeCodes } from '../turns/codes.ts';
 
 /**
@@ -47,6 +48,11 @@ export function isOutage(error: unknown): boolean {
   return refusalKind(error) === 'outage';
 }
 
+/** The turn's instance or module is held until a repair, so the turn counts as no attempt. */
+export function awaitsRepair(error: unknown): boolean {
+  return HOLD_CODES.has(errorLabel(error));
+}
+
 /** The engine would refuse any other turn too, so there is no point in trying further rows now. */
 export function isEngineFull(error: unknown): boolean {
   const code = errorLabel(error);
@@ -56,10 +62,10 @@ export function isEngineFull(error: unknown): boolean {
 /** A message from a broker or the send queue gets this many attempts before it becomes a dead letter. This is a guess. */
 export const MAX_MESSAGE_ATTEMPTS = 5;
 
-/** These refusals say nothing against the message itself. They pass when other work ends or with an upgrade, or the message is for another database. */
+/** These refusals say nothing against the message itself. They pass when other work ends or with a repair, or the message is for another database. */
 const HOLDING_CODES: ReadonlySet<string> = new Set([
   ...ROOM_CODES,
-  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
+  ...HOLD_CODES,
   'SUTRA.TENANT.REMOVED',
   'SUTRA.TENANT.MOVED',
 ]);

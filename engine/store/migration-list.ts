@@ -98,6 +98,7 @@ import * as runnableFiles from './migrations/0095-runnable-files.ts';
 import * as unhashedKeys from './migrations/0096-unhashed-keys.ts';
 import * as taskLocks from './migrations/0097-task-locks.ts';
 import * as shownSecrets from './migrations/0098-shown-secrets.ts';
+import * as checkedFiles from './migrations/0099-checked-files.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -221,4 +222,5 @@ export const migrations: readonly Migration[] = [
   unhashedKeys,
   taskLocks,
   shownSecrets,
+  checkedFiles,
 ];

@@ -12,7 +12,9 @@ import type { CredentialLeases } from '../../channels/pull/workers/credential-le
 import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
 import type { Reload } from '../../config/ceilings.ts';
 import type { Settings } from '../../config/settings.ts';
+import type { PackageFile } from '../../definitions/model/package-model.ts';
 import type { Deployer } from '../../engine/deployments/deployer.ts';
+import type { Repaired } from '../../engine/deployments/hold/repair.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
 import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
@@ -25,6 +27,7 @@ import type { Reruns } from '../../engine/intake/rerun/reruns.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
 import type { FetchPlaces } from '../../engine/intake/tenants/fetch-places.ts';
 import type { MessageRate } from '../../engine/intake/tenants/message-rate.ts';
+import type { Scope } from '../../engine/ports/scope.ts';
 import type { Siblings } from '../../engine/ports/siblings.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Relay } from '../../engine/relay/relay.ts';
@@ -79,7 +82,11 @@ export interface Services {
       | 'hasFormerSecrets'
       | 'catchUp'
       | 'removed'
-    >;
+      | 'holds'
+    > & {
+      revisionCount(): number;
+      repair(deploymentId: string, files: readonly PackageFile[], scope: Scope): Promise<Repaired>;
+    };
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;
   readonly buffer: Pick<MessageBuffer, 'discard'>;

@@ -76,6 +76,11 @@ export function formatUnknown(what: string): EngineError {
   return new EngineError('SUTRA.CODEC.FORMAT_UNKNOWN', message, { attributes: { retryable: true } });
 }
 
+/** Whether the error refuses an instance or a value that a newer release stored. */
+export function isOfNewerRelease(error: unknown): error is EngineError {
+  return error instanceof EngineError && error.code === 'SUTRA.CODEC.FORMAT_UNKNOWN';
+}
+
 type Entries = Readonly<Record<string, unknown>>;
 
 /** Visits the whole tree even after a hit, so that `tag` may trust its depth. */

@@ -20,6 +20,7 @@ import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
+import { isHold } from '../../deployments/hold/holds.ts';
 import { stillRunning } from '../../deployments/timer-starts.ts';
 import { MAX_ALIAS_HOLDERS, type AliasKey } from '../../store/instances/aliases.ts';
 import type { RecordWrite } from '../../store/instances/data-records.ts';
@@ -151,7 +152,12 @@ class ApplyPass implements TurnSteps {
         : this.buffer.apply(turn, turn.buffer);
     const [startedId] = answer.kind === 'applied' ? answer.instanceIds : [];
     if (note !== null && startedId !== undefined) this.record(note, startedId);
-    return answer;
+    // A buffered message that nobody takes stays in the buffer.
+    if (answer.kind !== 'refused' || (turn.buffer?.position ?? null) !== null) return answer;
+    const key = turn.targets.find((target) => target.kind === 'alias')?.keys[0];
+    return key === undefined
+      ? answer
+      : { kind: 'refused', error: this.#state.holds.orHold(answer.error, key) };
   }
 
   compare(turn: ReadyTurn, answer: AppliedTurn): AppliedTurn {
@@ -265,6 +271,8 @@ class ApplyPass implements TurnSteps {
       const attempt = this.attempt(toHolder, turn);
       if (attempt.kind === 'busy') return attempt;
       if (attempt.kind === 'refused') {
+        // Nobody can tell whether a held instance waits for the message, so no other may take it.
+        if (isHold(attempt.error)) return attempt;
         // A failed instance that waits is a better reason than "nobody waits".
         if (refusal === null || attempt.error.attributes['retryable'] === true) refusal = attempt.error;
         continue;
@@ -342,7 +350,8 @@ class ApplyPass implements TurnSteps {
     if (module === scope.module) return false;
     const snapshot = work.snapshotWith(parts);
     const called = snapshot === null ? [] : calledIn(snapshot);
-    return !called.some((id) => this.#state.models.get(id)?.identity.module === scope.module);
+    const { models, unreadable } = this.#state;
+    return !called.some((id) => unreadable.has(id) || models.get(id)?.identity.module === scope.module);
   }
 
   /** Returns a unique alias value that the turn registers and another instance holds, or null. */

@@ -7,14 +7,17 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
+import { isOfNewerRelease } from '../../../definitions/data/values/value-codec.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import { advance } from '../../core/advance.ts';
 import { addEntries, type HistorySummary } from '../../core/migration/history-summary.ts';
-import { calledIn } from '../../core/state/called-instance.ts';
+import { calledIn, deploymentsIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import { NOT_BEGUN, type RequestState } from '../../core/state/interrupted-call.ts';
+import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { AdvanceContext, RecordReader, Sender, Stimulus } from '../../core/state/stimulus.ts';
-import { isOfNewerRelease } from '../../deployments/stored-edition.ts';
+import { isHold, misfitRefusal, type Holds } from '../../deployments/hold/holds.ts';
+import { misfitOf } from '../../deployments/hold/misfit.ts';
 import type { RecordRequest } from '../../store/instances/data-records.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
@@ -29,6 +32,9 @@ export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
   readonly calls: CallTargets;
+  readonly holds: Holds;
+  /** The refusals of the deployments that the batch needs, and that do not compile. */
+  readonly unreadable: ReadonlyMap<string, EngineError>;
   /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
   /** This too is null until a turn asks. The keys are the ids of instances. */
@@ -225,11 +231,11 @@ export class WorkAdvance {
   ): AdvanceResult | EngineError {
     const { deploymentId, processId } = work.origin;
     const { calls, models } = this.#state;
-    const refused = refusedTarget(work.origin, stimulus, this.#state);
+    const snapshot = work.snapshotWith(choice);
+    const refused = this.#holdOf(deploymentId, snapshot) ?? refusedTarget(work.origin, stimulus, this.#state);
     if (refused !== null) return refused;
     const process = calls.get(deploymentId, processId);
     if (process === null) return deploymentMissing(deploymentId, processId);
-    const snapshot = work.snapshotWith(choice);
     for (const called of snapshot === null ? [] : calledIn(snapshot)) {
       if (!models.has(called)) return deploymentMissing(called, null);
     }
@@ -241,6 +247,24 @@ export class WorkAdvance {
     } catch (cause) {
       return turnFailed(work, cause);
     }
+  }
+
+  /** Returns the refusal if the instance is held (H1 in `hold/holds.ts`). */
+  #holdOf(deploymentId: string, snapshot: Snapshot | null): EngineError | null {
+    const { calls, holds, unreadable } = this.#state;
+    if (snapshot?.status === 'completed' || snapshot?.status === 'terminated')
+      return unreadable.get(deploymentId) ?? null;
+    if (unreadable.size > 0) {
+      for (const id of snapshot === null ? [deploymentId] : deploymentsIn(snapshot)) {
+        const refusal = unreadable.get(id);
+        if (refusal !== undefined) return refusal;
+      }
+    }
+    const misfit = snapshot && misfitOf(snapshot, (id, processId) => calls.get(id, processId));
+    if (snapshot === null || misfit === null) return null;
+    // A replica that had not heard of a repair may have moved the instance after the others checked it.
+    holds.onChange(snapshot.instanceId);
+    return misfitRefusal(snapshot.instanceId, misfit);
   }
 }
 
@@ -274,7 +298,7 @@ function deploymentMissing(deploymentId: string, processId: string | null): Engi
 }
 
 function turnFailed(work: InstanceWork, cause: unknown): EngineError {
-  if (isOfNewerRelease(cause)) return cause;
+  if (isOfNewerRelease(cause) || isHold(cause)) return cause;
   const { id, processId } = work.origin;
   return new EngineError(
     'SUTRA.INTAKE.TURN_FAILED',

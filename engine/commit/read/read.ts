@@ -1,4 +1,5 @@
 /** Reads and locks a batch's rows. The number of statements does not grow with the batch, and each runs only if a turn needs it. */
+import type { EngineError } from '../../../base/engine-error.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -12,6 +13,7 @@ import { calledDeployments, calledIn } from '../../core/state/called-instance.ts
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Sender } from '../../core/state/stimulus.ts';
+import { isHold, type Holds } from '../../deployments/hold/holds.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import { findOverlapping, timerStartsOf } from '../../deployments/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -204,6 +206,7 @@ export interface BatchStateOptions {
   readonly database: Database;
   readonly clock: ClockEstimate | null;
   readonly loadModel: LoadModel;
+  readonly holds: Holds;
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
@@ -230,6 +233,8 @@ export class BatchState implements LockedState {
   readonly recordedKeys = new Map<string, string>();
   readonly recordedDigests = new Map<string, string>();
   readonly models = new Map<string, PackageModel>();
+  readonly unreadable = new Map<string, EngineError>();
+  readonly holds: Holds;
   readonly size: BatchSize;
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
@@ -252,6 +257,7 @@ export class BatchState implements LockedState {
     this.time = new TurnTime(options.clock);
     this.#bufferLimits = options.bufferLimits;
     this.size = size;
+    this.holds = options.holds;
     this.#largeValues = largeValues;
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
@@ -496,8 +502,13 @@ export class BatchState implements LockedState {
 
   async loadModels(deploymentIds: readonly string[]): Promise<void> {
     for (const id of unique(deploymentIds.filter((wanted) => !this.models.has(wanted)))) {
-      const model = await this.#loadModel(id, this.#runner);
-      if (model !== null) this.models.set(id, model);
+      try {
+        const model = this.unreadable.has(id) ? null : await this.#loadModel(id, this.#runner);
+        if (model !== null) this.models.set(id, model);
+      } catch (error) {
+        if (!isHold(error)) throw error;
+        this.unreadable.set(id, error);
+      }
     }
   }
 

@@ -83,10 +83,8 @@ export class Notices {
   /** @throws EngineError if this replica cannot use the channel. The notices then wait, because another replica may. */
   async #routeOf(deploymentId: string, runner: StatementRunner): Promise<Route> {
     const model = await this.#options.deployments.modelToRun(deploymentId, runner);
-    if (model === null)
-      throw new EngineError('SUTRA.DEPLOYMENT.UNREADABLE', `Deployment ${deploymentId} no longer compiles.`);
-    const channel = model.channels.get(model.noticeChannel?.value ?? '');
-    if (channel === undefined)
+    const channel = model?.channels.get(model.noticeChannel?.value ?? '');
+    if (model === null || channel === undefined)
       throw new InvariantError(`deployment ${deploymentId} has no channel for notices`);
     if (channel.unresolved !== undefined)
       throw new EngineError('SUTRA.PACKAGE.NOTICE_UNSENDABLE', channel.unresolved);

@@ -119,7 +119,7 @@ export class Reruns {
   async #try(row: InstanceRow, request: RerunRequest): Promise<{ plan: RerunPlan; preview: RerunAnswer }> {
     const { deployments } = this.#options;
     const { id, tenant, module, processId } = row;
-    deployments.refuseNewer(tenant, module);
+    deployments.holds.refuseActive(tenant, module);
     const live = deployments.live().filter(({ model }) => model.identity.tenant === tenant);
     const found = live.find(
       ({ state, model }) =>

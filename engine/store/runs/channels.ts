@@ -78,34 +78,39 @@ export interface ServedRow {
   readonly deployedAt: Date;
   /** This is null for a package that somebody deployed. */
   readonly generatedFor: 'contract' | 'step' | null;
+  /** Counts the replacements of the files that it runs. */
+  readonly revision: number;
+  /** The hash of the files against which its instances have been checked. Null stands for its id. */
+  readonly checkedFiles: string | null;
   /** All rows have the same hash. It changes with the settings of any service, so replicas need no separate poll for those. */
   readonly servicesHash: string;
 }
 
-type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
+type UnservedRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' | 'retired' };
 
 /**
  * Scans the tables. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing.
  * Each removal of a tenant is a row too, whose id changes when it is done, so that replicas need no separate poll for those.
+ * So is a retired deployment whose files were replaced, because a replica may have its model.
  */
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
   text: `
-SELECT id, state, "deployedAt", "generatedFor", ${SERVICES_HASH} AS "servicesHash"
+SELECT id, state, "deployedAt", "generatedFor", revision, "checkedFiles", ${SERVICES_HASH} AS "servicesHash"
 FROM (
-  SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor"
+  SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor", revision, checked_files AS "checkedFiles"
   FROM deployment
-  WHERE state IN ('active', 'draining')
+  WHERE state IN ('active', 'draining') OR revision > 0
   UNION ALL
-  SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END
+  SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END, 0, NULL
   FROM run_channel
   WHERE tenant NOT IN (SELECT tenant FROM removed_tenant)
   UNION ALL
-  SELECT concat(operation_id, ' ', (emptied_at IS NOT NULL)::text), 'removed', removed_at, NULL
+  SELECT concat(operation_id, ' ', (emptied_at IS NOT NULL)::text), 'removed', removed_at, NULL, 0, NULL
   FROM removed_tenant
 ) served
 ORDER BY "deployedAt", id`,
 };
 
 /** Lists the deployments and generated packages whose channels a replica serves, oldest first. */
-export const listServedDeployments = returningRows<ServedRow | RemovalRow>(LIST_SERVED_DEPLOYMENTS);
+export const listServedDeployments = returningRows<ServedRow | UnservedRow>(LIST_SERVED_DEPLOYMENTS);

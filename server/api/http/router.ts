@@ -39,6 +39,8 @@ export interface RouterOptions extends Pipeline {
   readonly isEngineKey: (value: string) => boolean;
   /** Whether a removed tenant had a channel at this path. */
   readonly removedTenantOf?: (path: string) => { readonly hasMoved: boolean } | undefined;
+  /** Returns a refusal while an unknown path may be that of a channel whose instances are held. */
+  readonly heldRefusal?: () => Error | null;
 }
 
 /** The routes of one path that bypass Express, one for each method. */
@@ -137,12 +139,17 @@ export class Router {
     this.#routings.set(request, { exchange, others });
     this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
       const removed = request.method === 'POST' ? this.#options.removedTenantOf?.(path) : undefined;
+      const mayBeChannel = request.method === 'POST' && others.length === 0 && !RESERVED.test(path);
+      const hold = mayBeChannel ? (this.#options.heldRefusal?.() ?? null) : null;
       if (error !== undefined && error !== null)
         void exchange.fail(error instanceof URIError ? urlInvalid() : error);
       else if (echo !== null) void runRoute(this.#options, echo, { path }, exchange);
       else if (removed !== undefined) {
         exchange.route = this.#channelRoute.path;
         void exchange.fail(removedPathError(removed));
+      } else if (hold !== null) {
+        exchange.route = this.#channelRoute.path;
+        void exchange.fail(hold);
       } else refuse(exchange, others, channel && this.#channelRoute);
     });
   }

@@ -119,6 +119,8 @@ function endpointOf(
   const binding = httpChannel.match(path);
   const removed = binding === null ? deployments.removed.ofPath(path) : undefined;
   if (removed !== undefined) throw removedPathError(removed);
+  const hold = binding === null && !isReservedPath(path) ? deployments.holds.refusalIn(null, null) : null;
+  if (hold !== null) throw hold;
   if (binding === null || isReservedPath(path) || !isVisible(binding, scope))
     throw nativeProtocol.noRoute('POST', path, []);
   if (binding.kind === 'ambiguous' || hasOwnAuth(binding)) {

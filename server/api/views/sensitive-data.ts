@@ -135,7 +135,7 @@ export function modelsHiddenFrom(
   module: string | null,
 ): readonly (PackageModel | null)[] {
   if (covers(administered, { tenant, module, channels: null })) return [];
-  if (deployments.removed.has(tenant)) return [null];
+  if (deployments.removed.has(tenant) || deployments.holds.hasUnreadable(tenant, module)) return [null];
   const models = deployments.live().map(({ model }) => model);
   return models.filter(
     ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,

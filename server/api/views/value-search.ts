@@ -181,6 +181,7 @@ function isHidden(
   { concerns }: Pick<SearchedList<never, never>, 'concerns'>,
   { variable }: ValueQuery,
 ): boolean {
+  if (deployments.holds.unreadable.some(concerns)) return true;
   return deployments.live().some(({ model }) => {
     const { sensitiveNames, hiddenNames } = summaryOf(model);
     if (sensitiveNames.length === 0 || !concerns({ id: model.deploymentId, ...model.identity })) return false;

@@ -69,7 +69,6 @@ for (const target of anyDatabase()) {
       ...model.identity,
       id: model.deploymentId,
       files: model.files,
-      edition: 1,
     });
     const { engine } = await started(context, folderWith(files, 'shop'), database);
     assert.equal(await startStatus(engine, 'b'), 404);

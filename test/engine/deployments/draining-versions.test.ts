@@ -11,8 +11,7 @@ import { eventually } from '../../support/eventually.ts';
 /** Only these versions have their own correlation key, a channel with an XSD, and a Camunda 7 model. */
 const [OWN_KEY, INVOICED, OF_CAMUNDA] = [2, 1, 4];
 
-const labels = (module, version) =>
-  JSON.stringify({ edition: 4, labels: { tenant: 'default', module, version } });
+const labels = (module, version) => JSON.stringify({ labels: { tenant: 'default', module, version } });
 const INVOICES = `
   - { name: invoices, transport: http, bind: POST /invoices, ack-mode: on-persist, codec: 'urn:invoice' }`;
 
@@ -221,7 +220,7 @@ for (const target of anyDatabase()) {
       assert.deepEqual((await weighed()).body, { version: 12 });
       assert.equal(
         (await engine.post('/paid', { order: 'order-11' })).body.code,
-        'SUTRA.DEPLOYMENT.NOT_FOUND',
+        'SUTRA.DEPLOYMENT.UNREADABLE',
       );
       const text = JSON.stringify((await engine.get(`/sutra/instances/${versions[11].instanceId}`)).body);
       assert.deepEqual([text.includes('secret-4711'), logged('deployment-unreadable').length], [false, 2]);

@@ -26,8 +26,8 @@ const prices = (price, ruleCount = 1) =>
       ),
   );
 
-const shipping = (version, { module = 'shipping', edition = 4, ...files } = {}) => ({
-  'package.yaml': JSON.stringify({ edition, labels: { tenant: 'default', module, version: `v${version}` } }),
+const shipping = (version, { module = 'shipping', ...files } = {}) => ({
+  'package.yaml': JSON.stringify({ labels: { tenant: 'default', module, version: `v${version}` } }),
   'channels.yaml': `channels:
   - { name: weigh, transport: pull, codec: 'urn:parcel' }
   - { name: bill, transport: pull }`,
@@ -45,26 +45,23 @@ const shipping = (version, { module = 'shipping', edition = 4, ...files } = {}) 
   ...files,
 });
 
-describe('a stored package is loaded without compiling its decisions', () => {
+it('a stored package is loaded without compiling its decisions', () => {
   const task =
     '<bpmn:businessRuleTask id="rate" camunda:decisionRef="tariff" camunda:resultVariable="price"/>';
   const ofCamunda = { 'bpmn/rate.bpmn': camundaModel({ rating: inARow({ rate: task }) }) };
-  for (const edition of [3, 4, 5])
-    it(`under edition ${edition}`, () => {
-      const files = Object.entries(shipping(1, { edition, ...ofCamunda })).map(([path, text]) => ({
-        path,
-        content: Buffer.from(text),
-      }));
-      const parts = new PackageParts(new Map(), true);
-      const { model, findings } = compilePackage(files, { parts });
-      assert.deepEqual(
-        findings.filter(({ severity }) => severity === 'error'),
-        [],
-      );
-      const { value: decisions } = parts.used.find(({ value }) => value instanceof LazyDecisions);
-      assert.deepEqual([model.decisions.called('tariff').name, decisions.isLoaded], ['tariff', false]);
-      assert.deepEqual([model.decisions.called('tariff').inputs.length, decisions.isLoaded], [1, true]);
-    });
+  const files = Object.entries(shipping(1, ofCamunda)).map(([path, text]) => ({
+    path,
+    content: Buffer.from(text),
+  }));
+  const parts = new PackageParts(new Map(), true);
+  const { model, findings } = compilePackage(files, { parts });
+  assert.deepEqual(
+    findings.filter(({ severity }) => severity === 'error'),
+    [],
+  );
+  const { value: decisions } = parts.used.find(({ value }) => value instanceof LazyDecisions);
+  assert.deepEqual([model.decisions.called('tariff').name, decisions.isLoaded], ['tariff', false]);
+  assert.deepEqual([model.decisions.called('tariff').inputs.length, decisions.isLoaded], [1, true]);
 });
 
 it('versions share their XSD files, whatever JSON Schema has changed', async () => {
@@ -144,13 +141,12 @@ for (const target of anyDatabase()) {
     });
 
     for (const isRestarted of [false, true])
-      it(`runs each instance by its own version's table, template, schema and edition${isRestarted ? ' after a restart' : ''}`, async () => {
+      it(`runs each instance by its own version's table, template and schema${isRestarted ? ' after a restart' : ''}`, async () => {
         const versions = [
           [{}, { price: 1, label: 'parcel' }],
           [{ 'rules/prices.dmn': prices(2) }, { price: 2, label: 'parcel' }],
           [{ 'templates/label.txt.hbs': 'box' }, { price: 1, label: 'box' }],
           [{ 'schemas/parcel/default.json': '{}' }, { price: 1, label: 'parcel' }, true],
-          [{ edition: 3.5 }, { price: 1, label: 'parcel' }, true],
           [{}, { price: 1, label: 'parcel' }],
         ];
         const tasks = [];

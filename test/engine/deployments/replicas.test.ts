@@ -53,7 +53,6 @@ for (const target of postgresqlOnly()) {
         ...model.identity,
         id: model.deploymentId,
         files: model.files,
-        edition: 2,
       });
       await database.close();
       await becomes(() => servedAs(second, 'polled'), model.deploymentId);

@@ -49,7 +49,6 @@ for (const target of testDatabases()) {
         ...model.identity,
         id: model.deploymentId,
         files: model.files,
-        edition: 2,
       });
       return model.deploymentId;
     };

@@ -21,7 +21,7 @@ function files(port) {
   const flow = (name) =>
     `steps: [{ for-each: n, in: "=for n in 1..${CALLS} return n", steps: [{ call: ${name}, input: { n: =n } }] }]`;
   return {
-    'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }\nedition: 5',
+    'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }',
     'channels.yaml': JSON.stringify({ channels }),
     ...Object.fromEntries(channels.map(({ name }) => [`flows/to-${name}.yaml`, flow(name)])),
   };

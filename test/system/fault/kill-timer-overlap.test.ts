@@ -5,7 +5,7 @@ import { eventually } from '../../support/eventually.ts';
 import { startKillStage } from './kill-stage.ts';
 
 const files = [
-  { path: 'package.yaml', text: "edition: 5\nlabels: { tenant: default, module: often, version: '1' }" },
+  { path: 'package.yaml', text: "labels: { tenant: default, module: often, version: '1' }" },
   {
     path: 'flows/often.yaml',
     text: 'steps: [{ start: { timer: R/PT1S, overlap: skip } }, { user-task: Check }]',

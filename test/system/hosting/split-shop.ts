@@ -32,7 +32,7 @@ export function shopFiles(tenant, receiverUrl) {
     },
   ];
   return Object.entries({
-    'package.yaml': `edition: 5\nstable-keys: true\nlabels: { tenant: ${tenant}, module: shop, version: 1.0.0 }`,
+    'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: 1.0.0 }`,
     'channels.yaml': JSON.stringify({ channels }),
     'flows/order.yaml': ORDER,
     'flows/pulse.yaml': `steps: [start: { timer: '* * * * * *' }, { send: notify, body: '={id: "pulse"}' }]`,

@@ -139,6 +139,7 @@ async function deliverAll(
   headers: CamundaCall['headers'],
 ): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
+  services.deployments.holds.refuseUnaddressed(wanted.tenant, wanted.scope);
   if (models.length === 0) await refuseIfRemoved(services, wanted);
   // Without `all`, a message that no model in scope receives is refused below, as a mismatch.
   if (models.length === 0 && wanted.isForAll) await refuseIfOutOfScope(services, wanted);

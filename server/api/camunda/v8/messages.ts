@@ -142,6 +142,7 @@ async function deliver(
 ): Promise<readonly Outcome[]> {
   const delivery = { tenant, channel, headers, body, contentType: 'application/json' };
   const { modules, others, isCaught } = await receiversOf(services, tenant, channel);
+  services.deployments.holds.refuseUnaddressed(tenant);
   for (const module of modules) services.httpChannel.checkSender({ tenant, module, channel }, requestHeaders);
   services.rate?.take(tenant);
   const results: (Outcome | string)[] = [];

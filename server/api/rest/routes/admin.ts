@@ -18,6 +18,7 @@ import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { renewDeliveryRoute } from '../renew-delivery.ts';
+import { deploymentFileRoutes } from '../repair/deployment-files.ts';
 import { migrateRoute } from '../repair/migrate.ts';
 import { moveRoute } from '../repair/move.ts';
 import { rerunRoute } from '../repair/rerun.ts';
@@ -173,6 +174,7 @@ export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRo
   return [
     deployRoute,
     drainRoute,
+    ...deploymentFileRoutes,
     ...taskRoutes(tasks),
     ...deliveryRoutes,
     renewDeliveryRoute,

@@ -150,6 +150,13 @@ const deployments: Readonly<Record<string, Schema>> = {
     startsById: { ...flag, description: 'POST /sutra/processes/{processId}/start can start it.' },
   }),
   FindingList: object({ findings }),
+  DeploymentFiles: object({ files: listOf(object({ path: text, base64: text })) }),
+  RepairDeploymentAnswer: object({
+    deploymentId: text,
+    revision: count,
+    heldCount: count,
+    warnings: findings,
+  }),
   DeployAnswer: object({
     deploymentId: text,
     tenant: text,

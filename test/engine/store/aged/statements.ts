@@ -51,6 +51,7 @@ export const READ_NOTHING_AGED = names(`
   end_start_pause forget_start_times note_hold pause_starts read_activation read_start_pauses
   find_accounts list_accounts record_account
   count_sent_notices follow_activation lock_notice_sender
+  count_revisions delete_runnable_files insert_repaired_files mark_checked_files raise_revision read_repair_target read_revision
   forget_old_texts list_old_texts list_old_versions
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
   read_moved_tenants forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
@@ -111,6 +112,8 @@ export const USUAL = names(`
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
   find_timer_letters lock_named_schedule note_schedule_run pause_schedule resume_schedule
   count_schedule_skips hasten_delivery read_lateness
+  close_holds count_held_instances keep_buffered_messages list_calling_instances list_held_instances list_misfit_modules
+  list_own_instances lock_instances_to_hold postpone_calls read_instances_to_check read_open_holds
   list_reported_requests read_reported_texts read_sent_request replace_hidden_spans replace_reported_text
 `);
 

@@ -35,14 +35,15 @@ interface FoundDefinition extends Summary, Owner {
   readonly isDeleted: boolean;
 }
 
-/** Each server's summaries, by the deployment's id. A package never changes, and a retired one would have to be compiled again. */
+/** Each server's summaries, by the deployment's id and the count of repairs. A retired package would have to be compiled again. */
 const summaries = new WeakMap<Services, Map<string, readonly Summary[]>>();
 
 async function summariesOf(services: Services, deploymentId: string): Promise<readonly Summary[]> {
   const known = getOrAdd(summaries, services, () => new Map<string, readonly Summary[]>());
-  const model = known.has(deploymentId) ? null : await services.deployments.model(deploymentId);
-  if (model === null) return known.get(deploymentId) ?? [];
-  return getOrAdd(known, deploymentId, () =>
+  const key = `${deploymentId} ${services.deployments.revisionCount()}`;
+  const model = known.has(key) ? null : await services.deployments.model(deploymentId);
+  if (model === null) return known.get(key) ?? [];
+  return getOrAdd(known, key, () =>
     definitionsIn(model, 0).map(({ processDefinitionKey, processDefinitionId }) => {
       const process = model.processes.get(processDefinitionId);
       return {

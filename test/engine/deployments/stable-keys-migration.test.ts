@@ -1,4 +1,4 @@
-/** An instance of edition 5 migrates to edition 6. It keeps every key that it has issued, and gives none twice. */
+/** An instance migrates to a package with stable keys. It keeps every key that it has issued, and gives none twice. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
@@ -9,7 +9,7 @@ import { eventually } from '../../support/eventually.ts';
 
 const STABLE = /:[cs][0-9a-z]{16}$/;
 
-function packageOf(module, keys, bankUrl) {
+function packageOf(module, version, keys, bankUrl) {
   const call = (id, more = {}) => ({ call: module, id, input: { step: `="${id}"` }, ...more });
   const undone = (id) => call(id, { compensate: [call(`undo-${id}`)] });
   const branches = [
@@ -28,7 +28,7 @@ function packageOf(module, keys, bankUrl) {
     { name: module, transport: 'pull', task: { retries: 5, 'retry-timeout': 'PT0S' } },
     { name: `${module}-bank`, transport: 'http', direction: 'outbound', bind: bankUrl },
   ];
-  const labels = { tenant: 't', module, version: String(keys.edition) };
+  const labels = { tenant: 't', module, version };
   return {
     'package.yaml': JSON.stringify({ ...keys, labels }),
     'channels.yaml': JSON.stringify({ channels }),
@@ -38,7 +38,7 @@ function packageOf(module, keys, bankUrl) {
 }
 
 for (const target of testDatabases())
-  describe(`a migration from edition 5 to 6 on ${target.name}`, () => {
+  describe(`a migration to stable keys on ${target.name}`, () => {
     /** The bank holds each request until the test answers it. */
     const requests = [];
     const bank = createServer((request, response) => {
@@ -63,8 +63,6 @@ for (const target of testDatabases())
         lockToken: task.lockToken,
         errorMessage: 'busy',
       });
-    const lostLockOf = async ({ id }) =>
-      (await engine.get(`/sutra/external-tasks/${id}`)).body.contract?.lostLock ?? 'free';
 
     for (const [module, hadStableKeys] of [
       ['numbered', false],
@@ -72,7 +70,7 @@ for (const target of testDatabases())
     ])
       test(`keeps the ${module} keys of open tasks, retries and deliveries, and gives later steps new ones`, async () => {
         const url = `http://127.0.0.1:${bank.address().port}/`;
-        await engine.deploy(packageOf(module, { edition: 5, 'stable-keys': hadStableKeys }, url));
+        await engine.deploy(packageOf(module, '1', { 'stable-keys': hadStableKeys }, url));
         const id = (await engine.post(`/sutra/processes/${module}/start`, {})).body.instanceId;
         const paid = await engine.fetchTask(module);
         await engine.complete(paid, {});
@@ -82,13 +80,12 @@ for (const target of testDatabases())
         assert.equal((await fail(retried)).status, 200);
         const transfer = await eventually(() => requests.shift());
 
-        const deploymentId = await engine.deploy(packageOf(module, { edition: 6 }, url));
+        const deploymentId = await engine.deploy(packageOf(module, '2', {}, url));
         const migrated = await engine.post(`/admin/instances/${id}/migrate`, { deploymentId, strict: true });
         assert.equal(migrated.status, 200, JSON.stringify(migrated.body));
 
         const again = await engine.fetchTask(module);
         assert.deepEqual([again.id, again.idempotencyKey], [retried.id, retried.idempotencyKey]);
-        assert.equal(await lostLockOf(again), 'free');
         transfer.answer(503);
         const repeated = await eventually(() => requests.shift());
         assert.equal(repeated.key, transfer.key);
@@ -100,7 +97,6 @@ for (const target of testDatabases())
         while (later.length < 8) {
           const task = await engine.fetchTask(module);
           later.push(task);
-          assert.equal(await lostLockOf(task), 'spends');
           await engine.complete(task, {});
         }
         assert.equal((await engine.ended(id)).status, 'completed');
