@@ -197,7 +197,7 @@ async function ofVersion(
   const model = version?.isDeleted === false ? await deployments.model(version.deploymentIds[0] ?? '') : null;
   if (model === null || !isInScope(wanted.scope, model.identity))
     throw notFound(
-      `Expected to find version ${number} of process ${wanted.processId}, but it was not uploaded through this API, or is deleted.`,
+      `Expected to find version ${number} of process ${wanted.processId}, but no such version was uploaded through this API, or it is deleted.`,
     );
   await deployments.revive(model.deploymentId);
   return { ...wanted, module: model.identity.module, deploymentId: model.deploymentId };

@@ -74,10 +74,12 @@ const sevens = [
     'c',
     element('callActivity', 'c', 'calledElement="vault"', '<camunda:in variables="all"/>'),
   ),
-  seven('vault', 'score', external('score')).replace(
-    '<bpmn:startEvent id="s"/>',
-    '<bpmn:extensionElements><q:variables xmlns:q="urn:sutra:q:1.0"><q:variable name="card" sensitive="true"/></q:variables></bpmn:extensionElements><bpmn:startEvent id="s"/>',
-  ),
+  seven('vault', 'score', external('score'))
+    .replace(
+      '<bpmn:startEvent id="s"/>',
+      '<bpmn:extensionElements><q:variables><q:variable name="card" sensitive="true"/></q:variables></bpmn:extensionElements><bpmn:startEvent id="s"/>',
+    )
+    .replace('targetNamespace', 'xmlns:q="urn:sutra:q:1.0" q:dialect="camunda7" targetNamespace'),
 ];
 const eights = [
   eight('order', 'c', element('callActivity', 'c', '', '<zeebe:calledElement processId="ship"/>')),

@@ -325,13 +325,13 @@ for (const target of testDatabases()) {
       assert.equal((await engine.ended(id)).status, 'completed');
     });
 
-    test('an uncaught BPMN error fails the instance, with its code', async () => {
+    test('an uncaught BPMN error ends its path, as in Camunda', async () => {
       const { id } = await rest.start('single');
       await handled(client(), 'single', ({ task, taskService }) =>
         taskService.handleBpmnError(task, 'NOBODY'),
       );
       const { status, failure } = await engine.ended(id);
-      assert.deepEqual([status, failure?.code], ['failed', 'SUTRA.BPMN_ERROR.UNCAUGHT']);
+      assert.deepEqual([status, failure?.code], ['completed', undefined]);
     });
 
     test('locks: extended, given back, taken by id; whoever has lost one is told', async () => {

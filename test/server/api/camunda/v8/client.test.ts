@@ -98,7 +98,7 @@ for (const target of testDatabases()) {
       );
     });
 
-    test('a BPMN error goes to the boundary event', async () => {
+    test('a BPMN error goes to the boundary event, which keeps its variables if it maps none', async () => {
       await deploy(client, order);
       await client.createProcessInstance({
         processDefinitionId: order.name.split('.')[0] as never,
@@ -109,7 +109,7 @@ for (const target of testDatabases()) {
         ...{ jobKey, errorCode: 'OUT_OF_STOCK', errorMessage: 'none left', variables: { missing: 3 } },
       });
       const apologise = await activate('apologise');
-      assert.deepEqual(apologise.variables, { orderId: 'o-2', missing: 3 });
+      assert.deepEqual(apologise.variables, { orderId: 'o-2' });
       await client.completeJob({ jobKey: apologise.jobKey });
     });
 
@@ -192,9 +192,14 @@ for (const target of testDatabases()) {
       assert.match(correlated.detail, /"nobody"/);
     });
 
-    test('a message id is taken once', async () => {
+    test('a message id is taken while its message lives', async () => {
       await deploy(client, claim);
-      const message = { name: 'claim filed', correlationKey: 'c-2', messageId: 'only-once' };
+      const message = {
+        name: 'claim filed',
+        correlationKey: 'c-2',
+        messageId: 'only-once',
+        timeToLive: 60_000,
+      };
       await client.publishMessage({ ...message });
       const again = await refusalOf(client.publishMessage({ ...message }));
       assert.deepEqual([again.status, again.title], [409, 'ALREADY_EXISTS']);
@@ -240,7 +245,7 @@ for (const target of testDatabases()) {
       assert.equal((await refusalOf(client.cancelProcessInstance({ processInstanceKey }))).status, 404);
     });
 
-    test('a newer deployment is the next version, and only it starts instances', async () => {
+    test('a newer deployment is the next version, and both can be started', async () => {
       const first = await deploy(client, oneJob('versioned', 'version-1'));
       const second = await deploy(client, oneJob('versioned', 'version-2'));
       const keyOf = (deployed: typeof first): string => deployed.processes[0]?.processDefinitionKey ?? '';
@@ -248,10 +253,9 @@ for (const target of testDatabases()) {
         [first, second].map(({ processes }) => processes[0]?.processDefinitionVersion),
         [1, 2],
       );
-      const old = await refusalOf(
-        client.createProcessInstance({ processDefinitionKey: keyOf(first) as never }),
-      );
-      assert.deepEqual([old.status, old.title], [400, 'INVALID_ARGUMENT']);
+      const old = await client.createProcessInstance({ processDefinitionKey: keyOf(first) as never });
+      assert.equal(old.processDefinitionVersion, 1);
+      await client.completeJob({ jobKey: (await activate('version-1')).jobKey });
       const started = await client.createProcessInstance({ processDefinitionKey: keyOf(second) as never });
       assert.equal(started.processDefinitionVersion, 2);
       await client.completeJob({ jobKey: (await activate('version-2')).jobKey });

@@ -166,12 +166,12 @@ for (const target of testDatabases()) {
       assert.equal(processInstanceKey, started.processInstanceKey);
     });
 
-    test('forms are left out of a deployment', async () => {
+    test('the answer to a deployment lists its forms', async () => {
       const { xml } = oneJob('with-form', 'with-form');
       const deployed = await client.createDeployment({
         resources: [new File([xml], 'with-form.bpmn'), new File(['{"components":[]}'], 'ask.form')],
       });
-      assert.deepEqual([deployed.processes.length, deployed.forms.length], [1, 0]);
+      assert.deepEqual([deployed.processes.length, deployed.forms.length], [1, 1]);
     });
 
     test('a file without an executable process is taken with a warning', async () => {

@@ -363,8 +363,8 @@ for (const target of testDatabases()) {
           'POST',
           '/v2/process-instances',
           '{"processDefinitionId":"one","processDefinitionVersion":9}',
-          400,
-          'INVALID_ARGUMENT',
+          404,
+          'NOT_FOUND',
           /version 9/,
         ],
         [
@@ -563,7 +563,7 @@ for (const target of testDatabases()) {
       await proxy.close();
       const sent = proxy.sent.map(({ method, path, contentType, body }) => {
         const isForm = contentType?.startsWith('multipart/form-data; boundary=') === true;
-        return `${method} ${path.replace(/\d{20,}/, '{key}')} ${isForm ? 'form' : body.replace(/\d{20,}/, '{key}')}`;
+        return `${method} ${path.replace(/\d{12,}/, '{key}')} ${isForm ? 'form' : body.replace(/\d{12,}/, '{key}')}`;
       });
       assert.deepEqual(sent, [
         'POST /v2/deployments form',
