@@ -85,16 +85,14 @@ describe('a known difference', () => {
       node('endEvent', '', '', '<bpmn:messageEventDefinition messageRef="m"/>'),
       '<bpmn:message id="m" name="done"/>',
     ),
-    'outputCollection=': zeebeFile(node('task', '', '', loop('=list contains(votes, false)'))),
-    '<bpmn:adHocSubProcess': zeebeFile(node('adHocSubProcess', '', '', element('task', 'a'))),
     'retries=': zeebeFile(node('serviceTask', '', '<zeebe:taskDefinition type="a" retries="0"/>')),
     '<zeebe:property ': zeebeFile(node('task', '', inbound)),
     '<bpmn:userTask': zeebeFile(node('userTask', '')),
     'tenantId}': vendorFile(node('serviceTask', 'camunda:expression="${execution.tenantId}"')),
     authenticatedUserId: vendorFile(node('serviceTask', 'camunda:expression="${authenticatedUserId}"')),
   };
-  const warnedAt = (file: string, options = {}): readonly string[] =>
-    compileVendor(file, options)
+  const warnedAt = (file: string): readonly string[] =>
+    compileVendor(file)
       .findings.filter(({ code }) => code === 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS')
       .map(({ place }) => file.split('\n')[(place.line ?? 0) - 1]?.slice((place.column ?? 0) - 1) ?? '');
 
@@ -106,6 +104,14 @@ describe('a known difference', () => {
       );
     });
   }
+
+  test('is reported at an ad hoc sub-process, for its variables and for its parallel work', () => {
+    const places = warnedAt(zeebeFile(node('adHocSubProcess', '', '', element('task', 'a'))));
+    assert.deepEqual(
+      places.map((text) => text.split(' ')[0]),
+      ['<bpmn:adHocSubProcess', '<bpmn:adHocSubProcess'],
+    );
+  });
 
   test('is not reported for the business key of a call, which stays in the called instance', () => {
     assert.deepEqual(warnedAt(call('${orderId}')), []);

@@ -115,8 +115,14 @@ steps:
 });
 
 describe('a setting of a user task', () => {
-  test('is unset if its expression gives null', () => {
-    assert.deepEqual(factsOf(instanceOf(assignment('assignee="=nobody"'))), {});
+  test('is unset in Camunda 7 if its expression gives null, and fails in Camunda 8', () => {
+    const given = { nobody: null };
+    assert.deepEqual(
+      factsOf(instanceOf(vendorFile(node('userTask', 'camunda:assignee="${nobody}"'))), given),
+      {},
+    );
+    const instance = instanceOf(assignment('assignee="=nobody"')).start({ variables: given });
+    assert.equal(instance.failureCode, 'SUTRA.USER_TASK.SETTING_INVALID');
   });
 
   test('fails the instance if it gives a wrong value, until the variable is corrected', () => {

@@ -266,7 +266,7 @@ describe('sequence flows', () => {
     );
   });
 
-  for (const kind of ['exclusiveGateway', 'inclusiveGateway', 'task']) {
+  for (const kind of ['exclusiveGateway', 'inclusiveGateway']) {
     test(`the condition of the default flow of a ${kind} is ignored`, () => {
       const file = zeebeFile(
         node(kind, 'default="to-small"') + flow('small', '${bean.call()}') + flow('large', '=weight > 20'),
@@ -274,11 +274,18 @@ describe('sequence flows', () => {
       assert.deepEqual(waysOf(file), ['large', 'small']);
       assert.deepEqual(codesOf(file), [
         'SUTRA.BPMN.DEFAULT_FLOW_CONDITION',
-        // One for each user task that is a job in Camunda 8, and one for a condition after a task.
-        ...Array(kind === 'task' ? 3 : 2).fill('SUTRA.DIALECT.BEHAVIOUR_DIFFERS'),
+        // One for each user task that is a job in Camunda 8, and one for parallel work.
+        ...Array(kind === 'inclusiveGateway' ? 3 : 2).fill('SUTRA.DIALECT.BEHAVIOUR_DIFFERS'),
       ]);
     });
   }
+
+  test('a task of Camunda 8 takes all its flows, whatever their conditions and its default', () => {
+    const file = zeebeFile(
+      node('task', 'default="to-small"') + flow('small', '${bean.call()}') + flow('large', '=weight > 20'),
+    );
+    assert.deepEqual(waysOf(file), ['large,small', 'large,small']);
+  });
 
   test('Camunda 7 always takes one without a condition out of an inclusive gateway, and all out of a parallel one', () => {
     const flows = flow('large', '${weight > 20}') + flow('small');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { inbound } from '../../engine/core/instance.ts';
-import { assertRefused, chain, element, instanceOf, node, zeebeFile } from './vendor-file.ts';
+import { chain, element, instanceOf, node, zeebeFile } from './vendor-file.ts';
 
 const job = '<zeebe:taskDefinition type="work"/>';
 const io = (...mappings: readonly string[]): string =>
@@ -89,11 +89,8 @@ describe('input mappings of Camunda 8', () => {
       .signal('news');
     assert.deepEqual(instance.sends[0]?.body, { x: 2 });
     assert.deepEqual(instance.answer('inner', { x: 9 }).variables, { x: 1 });
-    assertRefused(
-      eventSubProcess(io(input('=1', 'x'), output('=x', 'y'))),
-      '<zeebe:ioMapping',
-      /event sub-process/,
-    );
+    const mapped = instanceOf(eventSubProcess(io(input('=1', 'x'), output('=x', 'y'))));
+    assert.deepEqual(mapped.start().signal('news').answer('inner').variables, { y: 1 });
   });
 
   test('of an event that throws a signal are its payload', () => {
@@ -151,12 +148,12 @@ describe('output mappings of Camunda 8', () => {
     assert.deepEqual(startedBy(SIGNAL).start({ signal: payload }).variables, { answer: 'declined' });
   });
 
-  test("do not keep an error's variables from a catching event that has no mappings", () => {
+  test("get none of an error's variables, which stay in a boundary event that has no mappings", () => {
     const inside =
       node('serviceTask', '', job + mapped) + element('boundaryEvent', 'b', 'attachedToRef="n"', '', ERROR);
     assert.deepEqual(
       instanceOf(zeebeFile(inside, ROOTS)).start().fail('n', 'DECLINED', payload).variables,
-      payload,
+      {},
     );
   });
 

@@ -242,7 +242,9 @@ describe('a name that is an expression', () => {
       const thrower = node('endEvent', '', job, `<bpmn:${kind}EventDefinition ${kind}Ref="any"/>`);
       const shownOf = (code) => {
         const file = zeebeFile(thrower, `<bpmn:${kind} id="any" ${kind}Code='${code}'/>`);
-        const { effects, snapshot } = instanceOf(file.replace('<bpmn:startEvent', `${secret}$&`)).start({
+        const { effects, snapshot } = instanceOf(file.replace('<bpmn:startEvent', `${secret}$&`), {
+          dialect: 'camunda8',
+        }).start({
           variables: { pin: 'q83920', why: 'LATE', echo: 'E-q83920', status: 404, all: { pin: 'q83920' } },
         });
         const { code: shown } = effects.find(({ event }) => event === `${kind}Thrown`).detail;

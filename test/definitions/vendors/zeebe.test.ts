@@ -140,6 +140,7 @@ describe("Zeebe's call", () => {
 });
 
 describe("Zeebe's loop", () => {
+  const PARALLEL_WORK = ['SUTRA.DIALECT.BEHAVIOUR_DIFFERS'];
   const loop = (attributes: string): string =>
     `<bpmn:multiInstanceLoopCharacteristics><bpmn:extensionElements><zeebe:loopCharacteristics ${attributes}/></bpmn:extensionElements></bpmn:multiInstanceLoopCharacteristics>`;
 
@@ -147,7 +148,7 @@ describe("Zeebe's loop", () => {
     const attributes =
       'inputCollection="=items" inputElement="item" outputCollection="results" outputElement="=result"';
     const task = nodeOf(
-      vendorProcess(zeebeFile(node('serviceTask', '', job('pay'), loop(attributes)))),
+      vendorProcess(zeebeFile(node('serviceTask', '', job('pay'), loop(attributes))), {}, PARALLEL_WORK),
       'n',
       'serviceTask',
     );
@@ -164,7 +165,7 @@ describe("Zeebe's loop", () => {
     const attributes =
       'inputCollection="=items" inputElement="item" outputCollection="sums" outputElement="=item.a + 1"';
     const task = nodeOf(
-      vendorProcess(zeebeFile(node('serviceTask', '', job('pay'), loop(attributes)))),
+      vendorProcess(zeebeFile(node('serviceTask', '', job('pay'), loop(attributes))), {}, PARALLEL_WORK),
       'n',
       'serviceTask',
     );

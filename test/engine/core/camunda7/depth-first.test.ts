@@ -142,10 +142,8 @@ test('the end listeners of an event sub-process and of a process run when their 
   const model = `<bpmn:extensionElements>${atEnd('outer')}</bpmn:extensionElements>${user('n')}${handler}`;
   const instance = run(model).fire('due').answer('late.after.1').answer('p.after.1', { closed: true });
   assert.deepEqual([instance.status, instance.variables], ['completed', { closed: true }]);
-  assert.equal(
-    run(model, {}, { listeners: 'ignore-unsupported', codeChannel: 'code' }).complete('n').status,
-    'completed',
-  );
+  const allowing = run(model, {}, { listeners: 'ignore-unsupported', codeChannel: 'code' });
+  assert.deepEqual(allowing.complete('n').waits, ['call:p.after.1']);
 });
 
 test('a compensation event finds an activity that has listeners among its mappings', () => {

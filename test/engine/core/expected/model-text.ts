@@ -75,6 +75,7 @@ export function childOf(owner: ModelElement, name: string): ModelElement | undef
 export function modelText(definitions: ModelElement): string {
   definitions.attributes.set('xmlns:bpmn', BPMN_NAMESPACE);
   definitions.attributes.set('xmlns:q', Q_NAMESPACE);
+  definitions.attributes.set('q:dialect', 'sutra');
   return `<?xml version="1.0" encoding="UTF-8"?>\n${written(definitions, '')}`;
 }
 

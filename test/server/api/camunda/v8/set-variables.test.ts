@@ -123,7 +123,7 @@ for (const target of anyDatabase()) {
       const sensitive =
         '<bpmn:extensionElements><q:variables xmlns:q="urn:sutra:q:1.0"><q:variable name="pin" sensitive="true"/></q:variables></bpmn:extensionElements>';
       await engine.deploy({
-        'package.yaml': "labels: { tenant: default, module: strict, version: '1' }\n",
+        'package.yaml': "labels: { tenant: default, module: strict, version: '1' }\ndialect: camunda8\n",
         'channels.yaml': 'channels:\n  - { name: pay, transport: pull, task: { on-terminal: suspend } }\n',
         'bpmn/strict.bpmn': eight('strict', 'pay', job('pay')).replace(
           '<bpmn:startEvent',

@@ -126,7 +126,7 @@ for (const target of testDatabases()) {
       });
       const key = await start(client, 'order', { orderId: 'w-1' });
       await eventually(() => allComplete(client, [key]), 'it has completed');
-      assert.deepEqual(apology, { orderId: 'w-1', missing: 1 });
+      assert.deepEqual(apology, { orderId: 'w-1' });
     });
 
     test('a job whose time is over goes to another worker, and the late answer of the first changes nothing', async () => {
