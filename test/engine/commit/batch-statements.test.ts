@@ -7,7 +7,9 @@ import { TestEngine } from '../../support/engine.ts';
 import { RequestCosts } from '../../support/request-costs.ts';
 
 /** A batch of these turns sends so many statements, BEGIN and COMMIT included. Their names differ for a batch of one. */
-const STATEMENT_COUNT = 4;
+const START_COUNT = 4;
+/** Completions also store the ends of their attempts. */
+const COMPLETION_COUNT = 5;
 
 const COUNT = 100;
 
@@ -39,7 +41,7 @@ for (const target of testDatabases()) {
     }
 
     /** Fails unless the turns went in shared batches of few statements. */
-    async function cheap(work: () => Promise<unknown>): Promise<void> {
+    async function cheap(statementCount: number, work: () => Promise<unknown>): Promise<void> {
       // Connections are accepted one after the other, so only over open ones do requests come at once.
       await Promise.all(Array.from({ length: COUNT }, () => engine.get('/sutra/health/live')));
       const before = await counters();
@@ -49,19 +51,19 @@ for (const target of testDatabases()) {
       assert.equal(after.turns - before.turns, COUNT);
       assert.ok(batches <= COUNT / 2, `${String(batches)} batches`);
       assert.equal(commitCount, batches);
-      assert.equal(statements.length, STATEMENT_COUNT * batches, statements.join());
+      assert.equal(statements.length, statementCount * batches, statements.join());
     }
 
-    it(`are ${String(STATEMENT_COUNT)} for starts that park tasks, one for a claim, ${String(STATEMENT_COUNT)} for completions`, async () => {
+    it(`are ${String(START_COUNT)} for starts that park tasks, one for a claim, ${String(COMPLETION_COUNT)} for completions`, async () => {
       await engine.complete(await orderAndFetch(), {});
-      await cheap(() =>
+      await cheap(START_COUNT, () =>
         Promise.all(Array.from({ length: COUNT }, () => engine.post('/channels/orders', {}))),
       );
       const { result: tasks, statements } = await costs.of(() =>
         engine.fetchTasks('work', { maxTasks: COUNT, lockDuration: 'PT1H' }),
       );
       assert.deepEqual([tasks.length, statements], [COUNT, ['fetch_and_lock']]);
-      await cheap(() => Promise.all(tasks.map((task) => engine.complete(task, {}))));
+      await cheap(COMPLETION_COUNT, () => Promise.all(tasks.map((task) => engine.complete(task, {}))));
     });
 
     async function orderAndFetch(): ReturnType<TestEngine['fetchTask']> {

@@ -104,9 +104,8 @@ for (const target of postgresqlOnly()) {
       const { instanceId } = await other.fetchTask('work');
       assert.equal((await other.post(`/admin/instances/${instanceId}/erase`, {})).status, 200);
       assert.deepEqual(await held, { instanceId, duplicate: false });
-      const { warnings, ...repeat } = await ask('silent', 'erased');
-      assert.deepEqual(repeat, { instanceId, duplicate: true });
-      assert.match(warnings[0].message, /no full record of its content/);
+      const { code, attributes } = await ask('silent', 'erased');
+      assert.deepEqual([code, attributes.instanceId], ['SUTRA.INBOUND.CONTENT_NOT_COMPARED', instanceId]);
     });
 
     it('a client of Camunda 8 learns that the awaited instance was cancelled', async () => {

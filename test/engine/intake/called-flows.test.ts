@@ -23,7 +23,7 @@ const shop = {
   'package.yaml': labels('shop', 1),
   'channels.yaml': 'channels: [{ name: ship, transport: pull }]',
   'flows/order.yaml': `steps:
-  - { flow: payment, input: { order: =order, iban: '"${IBAN}"' } }
+  - { flow: payment, input: { order: =order, iban: '="${IBAN}"' } }
   - call: ship
   - compensate: all`,
 };

@@ -122,9 +122,9 @@ for (const target of testDatabases()) {
       assert.deepEqual(await incidentKinds(id), []);
       const [first, second] = held;
       assert.ok(first !== undefined && second !== undefined);
-      for (const answer of [await engine.complete(first, {}), await failed(second)]) {
-        assert.deepEqual([answer.status, answer.body.code], [409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN']);
-      }
+      assert.equal((await engine.complete(first, {})).body.receipt.status, 'ignored');
+      const { status, body } = await failed(second);
+      assert.deepEqual([status, body.code], [409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN']);
       const twice = await cancel(id);
       assert.deepEqual([twice.status, twice.body.code], [409, 'SUTRA.CORE.INSTANCE_ENDED']);
     });
@@ -170,10 +170,11 @@ for (const target of testDatabases()) {
         const { status } = await engine.instance(instanceId);
         outcomes.add(status);
         assert.deepEqual(
-          [cancelled?.body.code ?? cancelled?.body.status, completed?.body.code ?? completed?.body.outcome],
-          status === 'completed'
-            ? ['SUTRA.CORE.INSTANCE_ENDED', 'ACCEPTED']
-            : ['terminated', 'SUTRA.EXTERNAL_TASK.WITHDRAWN'],
+          [
+            cancelled?.body.code ?? cancelled?.body.status,
+            completed?.body.code ?? completed?.body.receipt.status,
+          ],
+          status === 'completed' ? ['SUTRA.CORE.INSTANCE_ENDED', 'completed'] : ['terminated', 'ignored'],
         );
         assert.deepEqual(await leftOf(instanceId), {});
       }

@@ -191,7 +191,7 @@ for (const target of testDatabases()) {
         memo: 'pays with 4111',
         order: { card: 1, n: 12.5 },
       });
-      await runOn(id, { price: 2, card: '5222-2222' }, { note: 'n', card: 'x' });
+      await runOn(id, { price: 2500, card: '5222-2222' }, { note: 'n', card: 'x' });
       const withheld = { withheld: 'card' };
       const entries = (await history(id)).filter(({ detail }) => 'payload' in detail);
       assert.deepEqual(
@@ -203,7 +203,7 @@ for (const target of testDatabases()) {
             { card: withheld, memo: 'pays with 4111', order: { card: withheld, n: 12.5 } },
           ],
           ['sent', 'work-it', { card: withheld, memo: 'pays with 4111', order: { card: withheld, n: 12.5 } }],
-          ['messageReceived', 'work-it', { price: 2, card: withheld }],
+          ['messageReceived', 'work-it', { price: 2500, card: withheld }],
           ['variablesSet', 'ask', { note: 'n', card: withheld }],
           [
             'sent',
@@ -212,7 +212,7 @@ for (const target of testDatabases()) {
               card: withheld,
               memo: 'pays with 4111',
               order: { card: withheld, n: 12.5 },
-              price: 2,
+              price: 2500,
               note: 'n',
             },
           ],

@@ -81,7 +81,7 @@ for (const target of testDatabases()) {
     });
 
     it('keep the order of a sequential one, and its completion condition', async () => {
-      const id = await begin('strict');
+      const id = await begin('strict', { isDone: false });
       await launch(id, 'refund');
       const second = await launch(id, 'call-back');
       assert.equal(second.body.code, 'SUTRA.CORE.AD_HOC_BUSY');

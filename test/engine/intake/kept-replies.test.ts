@@ -133,22 +133,22 @@ for (const target of testDatabases()) {
       await age('1 year');
     });
 
-    it('stores a reply once for all the requests that it answers, and not at all for those without a key', async () => {
+    it('stores a reply once for all the requests that it answers, and keeps none for one that was taken at once without a key', async () => {
       const release = await busyWallet('wallet', 'b');
       const firsts = [
         await queue('b', 1, 1, 'b1', { isSilent: true }),
         await queue('b', 2, 1, 'b2', { isSilent: true }),
-        await queue('b', 3, 3),
-        await queue('b', 4, 4),
+        await queue('b', 3, 3, 'b3'),
       ];
       await release();
-      for (let round = 0; round < 4; round += 1) await book('wallet');
+      for (let round = 0; round < 3; round += 1) await book('wallet');
       await Promise.all(firsts.map(({ answer }) => answer));
+      await Promise.all([redeem('wallet', 'b', 4), book('wallet')]);
       await age('1 hour');
       for (const key of ['b1', 'b2'])
         assert.deepEqual((await redeem('wallet', 'b', 1, key, { isSilent: true })).body, { left: 90 });
       const rows = await keptRows();
-      assert.deepEqual([rows.length, rows.filter(({ reply }) => reply !== null).length], [2, 1]);
+      assert.deepEqual([rows.length, rows.filter(({ reply }) => reply !== null).length], [3, 1]);
     });
 
     it('keeps the reply for a sender that has hung up', async () => {

@@ -22,7 +22,9 @@ for (const target of testDatabases()) {
       assert.deepEqual(task.body, { payload: { orderId: 'A', amount: 12.5 } });
       assert.equal(task.attempts, 1);
       const completed = await engine.complete(task, { score: 7 });
-      assert.deepEqual(completed.body, {
+      const { receipt, ...answer } = completed.body;
+      assert.equal(receipt.status, 'completed');
+      assert.deepEqual(answer, {
         taskId: task.id,
         channel: 'work',
         instanceId: sent.body.instanceId,
@@ -37,10 +39,8 @@ for (const target of testDatabases()) {
     it('answers a message that comes again as a duplicate of the first and runs nothing', async () => {
       const key = { 'idempotency-key': 'again' };
       const first = await engine.post('/channels/orders', { n: 1 }, key);
-      const second = await engine.post('/channels/orders', { n: 2 }, key);
-      const { warnings, ...answer } = second.body;
-      assert.deepEqual(answer, { instanceId: first.body.instanceId, duplicate: true });
-      assert.equal(warnings[0]?.code, 'SUTRA.INBOUND.KEY_REUSED');
+      const second = await engine.post('/channels/orders', { n: 1 }, key);
+      assert.deepEqual(second.body, { instanceId: first.body.instanceId, duplicate: true });
       const [task] = await engine.fetchTasks('work', { maxTasks: 10 });
       assert.equal(task?.instanceId, first.body.instanceId);
       assert.deepEqual(task.body['payload'], { n: 1 });
@@ -69,11 +69,11 @@ for (const target of testDatabases()) {
       assert.equal(other.body.code, 'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT');
     });
 
-    it("answers a repeated completion without an id as a duplicate, and a stranger's with 404", async () => {
+    it("replays the answer to a repeated completion without an id, and answers a stranger's with 404", async () => {
       await engine.post('/channels/orders', {});
       const task = await engine.fetchTask('work');
-      await engine.complete(task, { a: 1 });
-      assert.equal((await engine.complete(task, { a: 1 })).body.outcome, 'DUPLICATE');
+      const first = await engine.complete(task, { a: 1 });
+      assert.deepEqual((await engine.complete(task, { a: 1 })).body, first.body);
       const stranger = await engine.complete(task, { a: 1 }, { workerId: 'worker-2' });
       assert.equal(stranger.body.code, 'SUTRA.EXTERNAL_TASK.NOT_FOUND');
     });

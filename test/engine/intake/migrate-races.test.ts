@@ -10,14 +10,13 @@ import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles } from '../../support/packages.ts';
 import { parked, rowsOf } from './stored-rows.ts';
 
-/** The answer must have the field; the call's element is named for it. */
+/** The call's element and the variable that takes its answer are both named `field`. */
 const version = (number: string, field: string): Record<string, string> =>
   packageFiles({
     version: number,
-    channels: '  - { name: work, transport: pull, codec: "urn:result" }',
-    files: { 'schemas/result/default.json': JSON.stringify({ type: 'object', required: [field] }) },
+    channels: '  - { name: work, transport: pull }',
     processes: {
-      order: `<startEvent id="start"/>${call(field, 'work')}<userTask id="read"/>${flows(`start -> ${field}`, `${field} -> read`)}`,
+      order: `<startEvent id="start"/>${call(field, 'work', `<q:output variable="${field}"/>`)}<userTask id="read"/>${flows(`start -> ${field}`, `${field} -> read`)}`,
       bystander:
         '<startEvent id="start"/><endEvent id="end"/><sequenceFlow id="f" sourceRef="start" targetRef="end"/>',
     },
@@ -113,7 +112,7 @@ for (const target of allDatabases()) {
         return answers;
       };
 
-      it('in one commit: the new model judges what is completed after the migration', async () => {
+      it('in one commit: the new model takes what is completed after the migration', async () => {
         const task = await begin();
         const answers = await inOneCommit(
           () => migrate(task),
@@ -122,9 +121,10 @@ for (const target of allDatabases()) {
         const [migrated, completed] = answers;
         assert.ok(migrated !== undefined && completed !== undefined);
         await endedWell(task, migrated, completed);
+        assert.deepEqual((await engine.instance(task.instanceId)).variables, { rate: { rate: 1 } });
       });
 
-      it('in one commit: the old model judges what is completed before it', async () => {
+      it('in one commit: the old model takes what is completed before it', async () => {
         const task = await begin();
         const answers = await inOneCommit(
           () => engine.complete(task, { score: 1 }),
@@ -133,6 +133,7 @@ for (const target of allDatabases()) {
         const [completed, migrated] = answers;
         assert.ok(migrated !== undefined && completed !== undefined);
         await endedWell(task, migrated, completed);
+        assert.deepEqual((await engine.instance(task.instanceId)).variables, { score: { score: 1 } });
       });
 
       it('in one commit: what is started, or sent, and migrated belongs to the new model', async () => {

@@ -97,7 +97,7 @@ for (const target of testDatabases()) {
           },
         },
         {
-          files: { 'schemas/result/default.json': schema('rating') },
+          files: { 'schemas/result/default.json': schema('score') },
           processes: {
             held: `<startEvent id="start"/>${call('rate', 'held-work', '<q:timeout duration="PT1H"/><q:output variable="answer"/>')}
               <boundaryEvent id="late" attachedToRef="rate"><timerEventDefinition id="t"><timeDuration>PT3H</timeDuration></timerEventDefinition></boundaryEvent>
@@ -149,16 +149,12 @@ for (const target of testDatabases()) {
       const timers = await rowsOf(database, 'timer', { instance_id: id });
       assert.deepEqual(timers.map((row) => row['element_id']).sort(), ['late', 'rate']);
 
-      const old = await engine.complete(held, { score: 1 });
-      assert.equal(
-        old.body.code,
-        'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
-        'the new model judges the result',
-      );
-      const completed = await engine.complete(held, { rating: 7 });
+      const unfit = await engine.complete(held, { rating: 1 });
+      assert.equal(unfit.body.code, 'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED', 'the result is still judged');
+      const completed = await engine.complete(held, { score: 7 });
       assert.equal(completed.body.outcome, 'ACCEPTED', JSON.stringify(completed.body));
       assert.deepEqual(await active(id), ['audit']);
-      assert.deepEqual((await engine.instance(id)).variables['answer'], { rating: 7 });
+      assert.deepEqual((await engine.instance(id)).variables['answer'], { score: 7 });
       const { entries } = (await engine.get(`/sutra/instances/${id}/history`)).body as unknown as {
         readonly entries: readonly {
           readonly event: string;

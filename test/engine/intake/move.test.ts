@@ -103,7 +103,7 @@ for (const target of testDatabases()) {
         workerId: 'worker-1',
         lockToken: task.lockToken,
       });
-      assert.equal(late.body.code, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
+      assert.equal(late.body.receipt.status, 'ignored');
       const { entries } = (await engine.get(`/sutra/instances/${id}/history`)).body as unknown as {
         readonly entries: readonly {
           readonly event: string;

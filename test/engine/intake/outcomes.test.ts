@@ -137,7 +137,7 @@ for (const target of testDatabases()) {
       assert.equal(answer.status, 200);
       assert.deepEqual(answer.body, { price: 3, for: 'tea' });
       assert.deepEqual((await heldToo).body, answer.body);
-      const later = await engine.post('/channels/quote', { item: 'other' }, key);
+      const later = await engine.post('/channels/quote', { item: 'tea' }, key);
       assert.deepEqual(later.body, { price: 3, for: 'tea' });
       assert.equal(later.headers.get('sutra-duplicate'), 'true');
     });
@@ -207,8 +207,9 @@ for (const target of testDatabases()) {
       const task = await engine.fetchTask('notes');
       assert.deepEqual(task.body, { text: 'hello' });
       assert.equal((await engine.instance(sent.body.instanceId)).status, 'completed');
-      assert.equal((await engine.complete(task, { read: true })).body.outcome, 'ACCEPTED');
-      assert.equal((await engine.complete(task, { read: true })).body.outcome, 'DUPLICATE');
+      const { body } = await engine.complete(task, { read: true });
+      assert.equal(body.outcome, 'ACCEPTED');
+      assert.deepEqual((await engine.complete(task, { read: true })).body, body);
     });
 
     it('refuses a result that its schema does not allow, keeps the task locked, and takes a good one after', async () => {

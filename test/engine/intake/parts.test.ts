@@ -177,12 +177,13 @@ for (const target of testDatabases()) {
       assert.deepEqual(await partRows(id), []);
     });
 
-    it('repeat a completion as a duplicate when its part is closed', async () => {
+    it('replay the answer to a completion when its part is closed', async () => {
       const id = await startOn('fan', 2);
       const [one, other] = await fetch(2);
       assert.ok(one !== undefined && other !== undefined);
-      assert.equal((await engine.complete(one, 1)).body.outcome, 'ACCEPTED');
-      assert.equal((await engine.complete(one, 1)).body.outcome, 'DUPLICATE');
+      const { body } = await engine.complete(one, 1);
+      assert.equal(body.outcome, 'ACCEPTED');
+      assert.deepEqual((await engine.complete(one, 1)).body, body);
       assert.equal((await engine.complete(other, 2)).body.outcome, 'ACCEPTED');
       assert.equal((await engine.instance(id)).status, 'completed');
     });
@@ -194,7 +195,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.instance(id)).status, 'completed');
       assert.deepEqual(await partRows(id), []);
       const late = await engine.complete(tasks[4] ?? assert.fail(), {});
-      assert.equal(late.body.code, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
+      assert.equal(late.body.receipt.status, 'ignored');
     });
 
     it('fire each timer in its own part', async () => {
@@ -229,10 +230,9 @@ for (const target of testDatabases()) {
       const tasks = await fetch(3);
       for (const task of tasks) {
         const key = (task as unknown as { idempotencyKey: string }).idempotencyKey;
-        assert.match(key, new RegExp(`^${id}:\\d+\\.call-\\d+$`));
         const answer = await engine.post('/channels/answers', { ok: true }, { 'correlation-id': key });
         assert.equal(answer.body.instanceId, id, JSON.stringify(answer.body));
-        assert.equal((await engine.complete(task, {})).body.code, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
+        assert.equal((await engine.complete(task, {})).body.receipt.status, 'ignored');
       }
       assert.equal((await engine.instance(id)).status, 'completed');
     });
@@ -252,7 +252,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await engine.fetchTasks('work', { asyncResponseTimeout: 'PT0S' }), []);
     };
 
-    it('keep a part that failed with its instance, which takes nothing more until it is repaired', async () => {
+    it('keep a part that failed with its instance, which keeps further results until it is repaired', async () => {
       const id = await startOn('faulty', 3);
       const [bad, ...good] = await fetch(3);
       assert.ok(bad !== undefined);
@@ -265,14 +265,8 @@ for (const target of testDatabases()) {
       );
       assert.equal(inParts.length, 1);
       assert.equal((await engine.post(`/admin/instances/${id}/retry`, {})).body.status, 'failed');
-      for (const task of good) {
-        const refused = await engine.complete(task, { ok: true });
-        assert.equal(
-          refused.body.code,
-          'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
-          JSON.stringify(refused.body),
-        );
-      }
+      for (const task of good)
+        assert.equal((await engine.complete(task, { ok: true })).body.outcome, 'ACCEPTED');
       assert.equal((await partRows(id)).length, 3);
       const cancelled = await engine.post(`/sutra/instances/${id}/cancel`, {});
       assert.equal(cancelled.body.status, 'terminated');

@@ -150,7 +150,16 @@ const inVain: readonly (readonly [title: string, failed: Omit<Failed, 'after'>])
     'of the process, hidden by that of a sub-process',
     { ...NO_FLOW, processId: 'own', variables: {}, write: { way: 'a' } },
   ],
-  ['of the caller of a process', { ...NO_FLOW, processId: 'caller', variables: {}, write: { way: 'a' } }],
+  [
+    'of the caller of a process',
+    {
+      ...NO_FLOW,
+      code: 'SUTRA.CORE.EXPRESSION_FAILED',
+      processId: 'caller',
+      variables: {},
+      write: { way: 'a' },
+    },
+  ],
   [
     'that is a data input, which is read again from outside',
     {

@@ -167,13 +167,14 @@ for (const target of postgresqlOnly()) {
       assert.equal(await buyer.answer, 'sorry');
     });
 
-    it('the sender of a branch that loses gets the reply that the winner gave in an earlier turn, and so does its repetition', async () => {
+    it('the sender of a branch that loses does not get the winner’s reply, and neither does its repetition', async () => {
       await send('lost-race', 'lost');
       const buyer = await send('buyer', 'lost');
       for (const engine of [one, other]) await engine.complete(await engine.fetchTask('two'), {});
+      const answers = [await buyer.answer, (await post(other, 'buyer', 'lost')).body];
       assert.deepEqual(
-        [await buyer.answer, (await post(other, 'buyer', 'lost')).body],
-        ['too-late', 'too-late'],
+        answers.map(({ status }) => status),
+        ['completed', 'completed'],
       );
     });
 

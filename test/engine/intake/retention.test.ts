@@ -29,7 +29,7 @@ for (const target of testDatabases()) {
       assert.equal(rows[0]?.count, 0);
       const again = await engine.post('/channels/orders', {}, key);
       assert.deepEqual(again.body, { instanceId: body.instanceId, duplicate: true });
-      assert.equal((await engine.complete(task, {})).body.outcome, 'DUPLICATE');
+      assert.equal((await engine.complete(task, {})).body.receipt.status, 'completed');
     });
   });
 

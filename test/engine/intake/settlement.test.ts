@@ -39,7 +39,7 @@ for (const target of testDatabases()) {
       assert.equal(answer.body.instanceId, body.instanceId);
       assert.equal((await engine.instance(body.instanceId)).status, 'completed');
       const late = await engine.complete(task, { ok: false });
-      assert.equal(late.body.code, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
+      assert.equal(late.body.receipt.status, 'ignored');
     });
 
     it('fails the instance, not the timer, when a unique value is taken after a timer, and repairs by retry', async () => {

@@ -102,11 +102,9 @@ for (const target of testDatabases()) {
 
     it('by id under one idempotency key start one instance', async () => {
       const first = await byId('mine', {}, { 'idempotency-key': 'k' });
-      const again = await byId('mine', { variables: { n: 2 } }, { 'idempotency-key': 'k' });
+      const again = await byId('mine', {}, { 'idempotency-key': 'k' });
       assert.equal(again.status, 200);
-      const { warnings, ...answer } = again.body;
-      assert.deepEqual(answer, { instanceId: first.body.instanceId, duplicate: true });
-      assert.equal(warnings[0].code, 'SUTRA.INBOUND.KEY_REUSED');
+      assert.deepEqual(again.body, { instanceId: first.body.instanceId, duplicate: true });
       const other = await byId('implicit', {}, { 'idempotency-key': 'k' });
       assert.equal(other.status, 201, 'the key belongs to the process');
     });

@@ -72,8 +72,11 @@ export function stampPackage() {
 
 /** Starts `checked`, does something while it waits, and gives the failure's code or the status. */
 export async function checkedWrite(engine, variables, meanwhile = async () => {}) {
-  const { instanceId } = (await engine.post('/sutra/processes/checked/start?tenant=test', { variables }))
-    .body;
+  const { instanceId } = (
+    await engine.post('/sutra/processes/checked/start?tenant=test', {
+      variables: { isBlind: false, isFirst: false, ...variables },
+    })
+  ).body;
   const { tokens } = await engine.instance(instanceId);
   await meanwhile();
   await engine.post(`/sutra/instances/${instanceId}/user-tasks/${tokens[0].id}/complete`, {});

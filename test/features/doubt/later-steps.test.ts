@@ -37,7 +37,7 @@ const flows = {
   follows: beside(`${ERRAND}, ${AGAIN}`),
   loops: flow(reminded(together('[1, 2]', SLOW), together('[3, 4]', AGAIN, 'id: others,'))),
   wide: flow(reminded(together('for n in 1..8 return n', SLOW), AGAIN)),
-  again: flow(tried(call('first'), AGAIN)),
+  repeats: flow(tried(call('first'), AGAIN)),
   later: flow(tried(call('first')), AGAIN, call('third', '', '3')),
   round: flow(`{ repeat: { at-most: 2 }, steps: [${tried(call('first'))}] }`),
   sends: flow(tried(call('first'), `{ send: pay, body: '={script: script}' }`)),
@@ -167,7 +167,7 @@ const held = async (name) => {
 
 test('a step that could repeat a call in doubt sends nothing, and other work goes on', async () => {
   const rows = [
-    ['again', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['repeats', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['later', 'OUTCOME_UNKNOWN 1', 'done 3'],
     ['round', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['sends', 'OUTCOME_UNKNOWN 1', 'done 2'],

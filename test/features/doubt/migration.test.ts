@@ -10,7 +10,6 @@ const tried = (step, code = 'SUTRA.EXTERNAL_TASK.TERMINAL') =>
   `{ try: [${step}], on-error: { code: ${code}, steps: [{ set: { isUnpaid: true } }] } }`;
 const PAUSE = '{ wait: { timer: P1D } }';
 const later = (first) => `${first}, ${PAUSE}, ${call('again')}`;
-const ANEW = call('first', 'retry: { max-attempts: 3, initial-delay: PT1H }');
 const READS = 'request: { method: GET, query: { script: =string(script) } }';
 const ACCEPTS = 'response: { statuses: { 5xx: accept } }';
 const mapped = (status) => `response: { statuses: { ${status}: { error: DECLINED } } }`;
@@ -79,11 +78,10 @@ async function paused(steps, script, options = {}) {
 }
 
 test('a call without a response holds the next request, and the migration says so', async () => {
-  for (const [steps, options, failures = [500]] of [
+  for (const [steps, options] of [
     [later(tried(call('first'))), gainingOnce()],
     [later(tried(call('first'))), { ...gainingOnce(), keys: 'stable-keys: false' }],
     [later(tried(call('first'), 'DECLINED')), gainingOnce(mapped('5xx'))],
-    [ANEW, gainingOnce(), [500, 400]],
     [
       later(tried(call('first'), 'DECLINED')),
       {
@@ -92,28 +90,16 @@ test('a call without a response holds the next request, and the migration says s
         between: { channel: `${READS}, ${mapped(402)}` },
       },
     ],
-    [
-      ANEW,
-      {
-        ...gainingOnce(),
-        between: { channel: READS, steps: ANEW.replace('first', 'new'), elements: { first: 'new' } },
-      },
-      [500, 400],
-    ],
   ]) {
-    const { id, migrate, goOn } = await paused(steps, [failures, 200].flat(), options);
+    const { id, migrate, goOn } = await paused(steps, [500, 200], options);
     assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED', steps);
-    const stepId = options.between?.elements?.first ?? 'first';
-    assert.match(
-      String((await migrate()).body.warnings),
-      new RegExp(`a call of ${stepId} has ended without a response`),
-    );
-    assert.equal(await goOn(), `OUTCOME_UNKNOWN ${failures.length}`, steps);
+    assert.match(String((await migrate()).body.warnings), /a call of first has ended without a response/);
+    assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1', steps);
     const [{ message }] = await shop.incidentsOf(id);
-    assert.ok(message.includes(`${stepId} with the key ${shop.keysOf(id)[0]}.`), message);
+    assert.ok(message.includes(`first with the key ${shop.keysOf(id)[0]}.`), message);
     await shop.engine.post(`/admin/instances/${id}/retry`, {});
     assert.equal((await shop.settled(id)).state, 'done');
-    assert.equal(shop.keysOf(id).length, failures.length + 1);
+    assert.equal(shop.keysOf(id).length, 2);
   }
 });
 
@@ -123,7 +109,10 @@ const rerunAfterCancel = async (id) => {
 };
 
 test('a rerun asks about a call that a migration has put in doubt', async () => {
-  for (const [status, code] of [[500, 'SUTRA.RERUN.OUTCOME_UNKNOWN'], [200]]) {
+  for (const [status, code] of [
+    [500, 'SUTRA.RERUN.OUTCOME_UNKNOWN'],
+    [200, 'SUTRA.RERUN.EFFECT_ONCE'],
+  ]) {
     const { id, migrate } = await paused(later(tried(call('first'))), [status], gainingOnce());
     await migrate();
     assert.equal(await rerunAfterCancel(id), code);
@@ -153,14 +142,15 @@ test('a rerun asks about a call that has held another, unless its response has c
 test('a migration raises no doubt about a call that got its response, or that only reads', async () => {
   const both = 'response: { statuses: { 402: { error: DECLINED }, 4xx: { error: DECLINED } } }';
   const retried = call('first', 'retry: { max-attempts: 2, initial-delay: PT0.01S }');
+  const anew = { ...gainingOnce(), last: { steps: later(call('first')) } };
   for (const [steps, script, options, expected] of [
     [later(call('first')), [200], gainingOnce(), 'done 2'],
     [later(call('first')), [200], { ...gainingOnce(), keys: 'stable-keys: false' }, 'done 2'],
     [later(tried(call('first'), 'DECLINED')), [402, 200], gainingOnce(mapped(402)), 'done 2'],
     [later(tried(call('first'), 'DECLINED')), [402, 200], gainingOnce(both), 'done 2'],
     [later(tried(call('first'))), [500, 200], { channel: READS }, 'done 2'],
-    [later(retried), [400, 200], gainingOnce(), 'done 3'],
-    [later(retried), [400, 200], { ...gainingOnce(), keys: 'stable-keys: false' }, 'done 3'],
+    [later(retried), [400, 200], anew, 'done 3'],
+    [later(retried), [400, 200], { ...anew, keys: 'stable-keys: false' }, 'done 3'],
   ]) {
     const { id, migrate, goOn } = await paused(steps, script, options);
     await eventually(async () => (await timerOf(id)).elementId !== 'first');
@@ -383,11 +373,11 @@ test('an outcome that a failed instance has kept counts at a migration like one 
   }
 });
 
-test('an unread history stops a scheduled retry', async () => {
-  const { id, migrate, goOn } = await paused(ANEW, [500, 400, 200], gainingOnce());
+test('an unread history holds the next request', async () => {
+  const { id, migrate, goOn } = await paused(later(call('first')), [200], gainingOnce());
   await shop.database.run(DAMAGE_HISTORY, [id]);
   assert.equal((await migrate()).status, 200);
-  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 2');
+  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1');
   const [{ message }] = await shop.incidentsOf(id);
   assert.match(message, /any call from before the instance's migration\. /);
   await shop.engine.post(`/admin/instances/${id}/retry`, {});
