@@ -13,10 +13,18 @@ import { returningCount, returningNothing } from '../driver/returning.ts';
 const hasUnjudgedAttempt = (row: string): string => `(${row}.attempts <> ${row}.judged_attempt
       OR (${row}.attempts = 0 AND ${row}.claimed_at IS NULL AND ${row}.last_error IS NOT NULL))`;
 
+/**
+ * Releases before 0.8.0 did not record which attempts were in doubt. Unless the last one was, a later refusal still goes to a
+ * person, but the key does not count as expired, or every request that had waited for a day would raise an incident.
+ */
+const unrecordedDoubtSince = (row: string): string => `CASE
+        WHEN COALESCE(${row}.last_error ~ '^the peer (did not answer|answered (303|5(?!03)))', true) THEN ${row}.created_at
+        ELSE now() END`;
+
 /** Builds SQL for the start of the first attempt of the outbox row that is in doubt, or null. */
 export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_since,
     CASE WHEN ${hasUnjudgedAttempt(row)} AND ${row}.policy -> 'terms' -> 'isReadOnly' IS NULL
-      THEN COALESCE(${row}.claimed_at, ${row}.created_at) END)`;
+      THEN COALESCE(${row}.claimed_at, ${unrecordedDoubtSince(row)}) END)`;
 
 /** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */
 export const isInDoubt = (row: string): string => `(${doubtSinceOf(row)} IS NOT NULL)`;

@@ -99,6 +99,12 @@ test('a stored request keeps its own lifetime, and one that was never in doubt m
     ['plain', [503, 400], 'P2D', 'another-way 2'],
   ]));
 
+test('a request of 0.7.0 that was last turned away is sent again at any age, and a refusal goes to a person', () =>
+  check('0.7.0', [
+    ['plain', [503, 200], 'P2D', 'paid 2'],
+    ['plain', [503, 400], 'P2D', 'SUTRA.OUTBOX.OUTCOME_UNKNOWN 2'],
+  ]));
+
 test('the list of deliveries shows that the default lifetime has passed', async () => {
   const id = await storedBy('0.8.0', 'plain', [504, 200]);
   await outcomeAfter(id, 'PT25H');

@@ -84,12 +84,14 @@ export const camundaStories: readonly Story[] = [
       return { id, processInstanceKey, jobKey: jobs[0].jobKey };
     },
     finish: async (client, { processInstanceKey, jobKey }) => {
-      assert.equal((await client.get(`/v2/process-instances/${processInstanceKey}`)).state, 'ACTIVE');
+      // A long key of an earlier release still finds its instance, whose answer has the short one.
+      const shown = await client.get(`/v2/process-instances/${processInstanceKey}`);
+      assert.equal(shown.state, 'ACTIVE');
       await client.post(`/v2/jobs/${jobKey}/completion`, { variables: { score: 80 } });
       const message = { name: 'camunda8-paid', correlationKey: 'O-8', variables: { paid: true } };
       assert.equal(
         (await client.post('/v2/messages/correlation', message)).processInstanceKey,
-        processInstanceKey,
+        shown.processInstanceKey,
       );
     },
     variables: { orderId: 'O-8', score: 80, paid: true },

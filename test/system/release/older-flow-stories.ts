@@ -1,5 +1,5 @@
 /**
- * These flows name no edition, and are right under the rules of their release. Edition 6 would change their results, or refuse them.
+ * These flows name no edition, and are right under the rules of their release. Today's rules would change their results, or refuse them.
  * Each waits before the step whose meaning differs, so the later build decides the result.
  */
 import assert from 'node:assert/strict';
@@ -64,7 +64,7 @@ const stories: readonly Story[] = [
     },
   },
   {
-    // Parallel runs write one variable. Edition 6 refuses that race in a new file, but a stored one must go on.
+    // Parallel runs write one variable. That race refuses a new file, but a stored one must go on.
     name: 'gathered-list',
     steps: `
   - set: { gathered: '=[]' }
@@ -98,7 +98,13 @@ const stories: readonly Story[] = [
       await eventually(async () => /504/.test(JSON.stringify((await client.deliveryOf(id)).lastError)));
       return { id };
     },
-    finish: async (client) => assert.equal((await client.work()).elementId, 'pay-another-way'),
+    finish: async (client, { id }) => {
+      const { code, subjectId } = await client.incidentOf(id);
+      assert.match(code, /^SUTRA\.OUTBOX\.(OUTCOME_UNKNOWN|KEY_EXPIRED)$/);
+      assert.deepEqual((await client.get(`/sutra/external-tasks?instanceId=${id}`)).tasks, []);
+      client.peer.statuses.set('/refused-payment', 200);
+      await client.post(`/admin/deliveries/${subjectId}/requeue`);
+    },
   },
   {
     // Nothing sets `coupon`.
@@ -107,8 +113,12 @@ const stories: readonly Story[] = [
   - ${check('absent-variable')}
   - { call: absent-variable, id: charge, input: { coupon: =coupon }, output: charged }`,
     begin,
-    finish: async (client) => {
+    finish: async (client, { id }) => {
       await client.work();
+      const { elementId, message } = await client.incidentOf(id);
+      assert.deepEqual([elementId, /coupon/.test(message)], ['charge', true]);
+      await client.post(`/sutra/instances/${id}/variables`, { variables: { coupon: null } });
+      await client.post(`/admin/instances/${id}/retry`);
       assert.deepEqual((await client.work()).body, { coupon: null });
     },
   },

@@ -13,8 +13,6 @@ export interface Release {
   /** The number of its last migration. */
   readonly schema: number;
   readonly snapshot: number;
-  /** The newest edition that it knows. */
-  readonly edition: number;
   /** The version of PGlite that wrote its data directories. */
   readonly pglite: string;
   /** Its built checkout. */

@@ -1,9 +1,8 @@
 /** releases.json agrees with the fixtures, and with the builds of the releases. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { projectDir } from '../../support/command.ts';
 import { FIXTURES_DIR } from './fixture-files.ts';
 import { hasRelease, releases } from './release-build.ts';
@@ -19,14 +18,11 @@ it('releases.json lists every release that has a fixture, and not the coming one
   assert.ok(!versions.includes(versionIn(projectDir)), 'package.json has the version of the next release');
 });
 
-for (const { version, dir, schema, pglite, edition } of releases) {
+for (const { version, dir, schema, pglite } of releases) {
   if (!hasRelease(version)) continue;
-  it(`release ${version} has the formats that releases.json states`, async () => {
+  it(`release ${version} has the formats that releases.json states`, () => {
     const migrations = readdirSync(join(dir, 'engine/store/migrations'));
     assert.equal(Math.max(...migrations.map((name) => Number.parseInt(name) || 0)), schema);
     assert.ok(versionIn(join(dir, 'node_modules/@electric-sql/pglite')).startsWith(`${pglite}.`));
-    const path = join(dir, 'dist/definitions/edition.js');
-    const editions = existsSync(path) ? await import(pathToFileURL(path).href) : {};
-    assert.equal(editions.NEWEST_EDITION ?? editions.CURRENT_EDITION ?? 1, edition);
   });
 }
