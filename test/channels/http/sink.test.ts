@@ -162,7 +162,7 @@ describe('the HTTP sink', () => {
     });
   }
 
-  it('brings an answer back only for a call, only with 200, and only when there is one', async () => {
+  it('brings an answer back only for a call, and with every success but 202', async () => {
     const headers = {
       'content-type': 'application/json',
       'x-kind': 'a',
@@ -180,14 +180,16 @@ describe('the HTTP sink', () => {
       assert.equal(result.headers['connection'], undefined);
       assert.deepEqual(await sinkTo(url).deliver(delivery(), patient()), { kind: 'delivered' });
     });
-    for (const code of [200, 202, 204]) {
-      await withPeer(code === 202 ? status(code, {}, 'later') : status(code), async ({ url }) => {
-        assert.deepEqual(await sinkTo(url).deliver(delivery({ expectsAnswer: true }), patient()), {
-          kind: 'delivered',
-          acceptedWith: code,
-        });
+    const call = (url) => sinkTo(url).deliver(delivery({ expectsAnswer: true }), patient());
+    for (const code of [200, 204]) {
+      await withPeer(status(code), async ({ url }) => {
+        const result = await call(url);
+        assert.deepEqual([result.kind, result.status, result.body.length], ['answered', code, 0]);
       });
     }
+    await withPeer(status(202, {}, 'later'), async ({ url }) => {
+      assert.deepEqual(await call(url), { kind: 'delivered', acceptedWith: 202 });
+    });
   });
 
   it('takes an answer of exactly the limit and refuses a longer one', async () => {

@@ -335,7 +335,7 @@ describe('messages', () => {
   });
 
   it('sends and answers what each branch has rendered', async () => {
-    const flow = `steps:
+    const flow = `variables: { responseBody: { shared: true } }\nsteps:
       - start: in
       - parallel:
           - [{ render: a.json.hbs, input: { n: =1 }, send: out }]

@@ -149,9 +149,10 @@ describe('packages that read and write messages', () => {
 
   it('warns of a date or code that FEEL would compute as a number', () => {
     const codesOf = (value) => codes(shop({ 'flows/f.yaml': `steps:\n- start: in\n- reply: ${value}` }));
-    for (const value of ['"2030-01-08"', '08/01/2030', '"01234"'])
+    for (const value of ['=2030-01-08', '=08/01/2030', '=01234'])
       assert.deepEqual(codesOf(value), ['PACKAGE.TEXT_READ_AS_NUMBER']);
-    for (const value of ['="2030-01-08"', '3600 / 60 / 2', '0', '0.5']) assert.deepEqual(codesOf(value), []);
+    for (const value of ['="2030-01-08"', '"2030-01-08"', '"01234"', '=3600 / 60 / 2', '0', '0.5'])
+      assert.deepEqual(codesOf(value), []);
   });
 
   it('converts the new keys of a flow to BPMN and back', () => {

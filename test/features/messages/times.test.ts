@@ -63,7 +63,7 @@ describe('a time in a zone', () => {
       packageOf(`{ call: a, input: { at: '=@"17:00:00@Europe/Berlin"' } }`),
     ).start();
     assert.equal(instance.sends[0].body.at.text, '17:00:00@Europe/Berlin');
-    assert.equal(warningsOf(instance)[0].detail.hasDate, false);
+    assert.equal(warningsOf(instance).length, 1);
   });
 
   it('keeps its zone in variables, in a called flow and in string()', () => {

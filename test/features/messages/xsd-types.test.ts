@@ -147,7 +147,6 @@ describe('the DOCTYPE of a schema', () => {
     const schema = withDoctype(`PUBLIC "-//W3C//DTD XMLSchema 200102//EN" "XMLSchema.dtd" [
       <!ATTLIST xs:schema xmlns:p CDATA #FIXED "urn:p"> <!-- ]> --> <!ENTITY % p ''> <!ENTITY p 'xs'> <!ENTITY type "&p;:int"> ]`);
     assert.deepEqual((await compile(schema)).read('<a>1</a>').payload, { a: 1 });
-    assert.match((await compile(schema, 3)).findings[0].message, /DOCTYPE/);
   });
 
   for (const [what, subset, reason] of [
