@@ -1,10 +1,8 @@
 export const MEANING_CHANGED = 'SUTRA.DEPLOYMENT.MEANING_CHANGED';
 
 /** A finding with one of these codes refuses a deployment, unless that deployment accepts the code. */
-export const ACCEPTABLE_CODES = [MEANING_CHANGED] as const;
+export const ACCEPTABLE_CODES: readonly string[] = [MEANING_CHANGED];
 
-export type AcceptableCode = (typeof ACCEPTABLE_CODES)[number];
-
-export function isAcceptable(code: string): code is AcceptableCode {
-  return ACCEPTABLE_CODES.some((each) => each === code);
+export function isAcceptable(code: string): boolean {
+  return ACCEPTABLE_CODES.includes(code);
 }

@@ -9,7 +9,6 @@ import type { CsvOptions } from '../data/formats/read-csv.ts';
 import type { PackageFile } from '../data/package-file.ts';
 import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
-import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { DeclaredStore } from './data-store.ts';
@@ -165,7 +164,6 @@ export interface PackageModel {
   readonly identity: PackageIdentity;
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
-  readonly edition: Edition;
   /** `package.yaml` has `engine: {minContract: 1}`. */
   readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;

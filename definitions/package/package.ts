@@ -12,7 +12,6 @@ import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.t
 import { checkNoticeChannel } from '../checks/notice-channel.ts';
 import { checkSignatures } from '../checks/types/check-signatures.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
-import { CURRENT_EDITION } from '../edition.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
@@ -162,7 +161,6 @@ function* compileFiles(files: readonly PackageFile[], options: CompileOptions): 
   const model: PackageModel = {
     identity,
     deploymentId: options.storedId ?? deploymentIdOf(allFiles),
-    edition: CURRENT_EDITION,
     channels,
     channelRequests: distinctRequests(found.channelRequests),
     ...sharedOptionsOf(reading),
@@ -205,7 +203,7 @@ function withImplicitChannels(
 /** These members of a model need no compiled process or schema. Its channels lack what `withReaders` adds. */
 export type PackageHead = Pick<
   PackageModel,
-  'identity' | 'deploymentId' | 'edition' | 'channels' | 'files' | 'noticeChannel'
+  'identity' | 'deploymentId' | 'channels' | 'files' | 'noticeChannel'
 >;
 
 /** Reads only `package.yaml` and `channels.yaml` of a stored package. Returns null if they have an error. */
@@ -220,14 +218,7 @@ export function readPackageHead({
   const declared = channelsOf(file, labels, undefined);
   if (identity === null || declared.findings.some(isError)) return null;
   const { channels } = addImplicitChannels(declared.channels, channelRequests, identity, declared.defaults);
-  return {
-    identity,
-    deploymentId,
-    edition: CURRENT_EDITION,
-    channels,
-    files,
-    ...(noticeChannel && { noticeChannel }),
-  };
+  return { identity, deploymentId, channels, files, ...(noticeChannel && { noticeChannel }) };
 }
 
 /** Of the requests that differ only in their place, the first is enough. */

@@ -15,7 +15,7 @@ export interface ZoneRule {
 }
 
 const inDefinitions = (paths: readonly string[]): string[] => paths.map((path) => `definitions/${path}`);
-const sharedByRooms = ['advice.ts', 'codes.ts', 'edition.ts', 'released-behaviours.ts'];
+const sharedByRooms = ['advice.ts', 'codes.ts'];
 /** The rooms of `definitions` are listed from the bottom up. Each imports only those before it. */
 const rooms = ['data', 'feel', 'feel.ts', 'dmn', 'model', 'notations', 'vendors', 'checks', 'package'];
 const below = (room: string): string[] => [

@@ -6,6 +6,7 @@ import { compileExpression, isFeel } from '../../../feel.ts';
 import { childExpressions, type Expression } from '../../../feel/ast.ts';
 import { isVariableName } from '../../bpmn/q-values.ts';
 import type { FlowCode } from '../codes.ts';
+import { allIn } from '../flow-parts.ts';
 import type { Flow } from '../flow.ts';
 
 export const EQUALS_MISSING: FlowCode = 'SUTRA.FLOWS.EQUALS_MISSING';
@@ -15,6 +16,9 @@ export interface FlowNames {
   /** The flow may be given variables of any other name. */
   readonly isOpen: boolean;
 }
+
+/** The names of a flow of which nothing is known. */
+export const ANY_NAMES: FlowNames = { has: () => false, isOpen: true };
 
 /** Prose has none of these. */
 const CODE: ReadonlySet<Expression['kind']> = new Set([
@@ -33,9 +37,12 @@ const CONSTANTS: ReadonlySet<Expression['kind']> = new Set(['number', 'boolean',
 const COMPOUND = /^[\p{L}\p{N}_.]+(?:[-/][\p{L}\p{N}_.]+)+$/u;
 
 /** The place of a finding is that of the missing `=`. */
-export function checkTexts({ texts = [] }: Flow, names: FlowNames): readonly Finding[] {
+export function checkTexts({ texts = [], steps }: Flow, names: FlowNames): readonly Finding[] {
+  // The outputs of a `flow` step read the variables of the called flow, which may be in another package.
+  const outputs = allIn(steps).flatMap((step) => (step.verb === 'flow' ? step.output : []));
+  const ofCalled = new Set(outputs.map(({ value }) => value.place));
   return texts.flatMap((text) => {
-    const reason = reasonToDoubt(text.text.trim(), names);
+    const reason = reasonToDoubt(text.text.trim(), ofCalled.has(text.place) ? ANY_NAMES : names);
     return reason === null ? [] : [refusalOf(text, reason)];
   });
 }

@@ -2,16 +2,13 @@
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageFile } from '../../../../definitions/data/package-file.ts';
 import { buildDocument } from '../../../../definitions/notations/flows/build/document.ts';
-import { checkTexts } from '../../../../definitions/notations/flows/checks/forgotten-expressions.ts';
+import { ANY_NAMES, checkTexts } from '../../../../definitions/notations/flows/checks/forgotten-expressions.ts';
 import { writeBpmn } from '../../../../definitions/notations/flows/convert/write-bpmn.ts';
 import { readFlow } from '../../../../definitions/notations/flows/read/read-flow.ts';
 import { withEquals } from '../../../../definitions/package/editing/add-equals.ts';
 import type { StoredPackage } from '../stored-package.ts';
 import { changedStepsOf } from './changed-steps.ts';
 import { oldDocumentOf } from './old-document.ts';
-
-/** A text that passes the check of such a flow would deploy today, and so change its meaning in silence. */
-const OPEN_FLOW = { has: () => false, isOpen: true };
 
 /** Every string in a value was an expression, in every edition. */
 export function addEquals(stored: StoredPackage): void {
@@ -20,8 +17,10 @@ export function addEquals(stored: StoredPackage): void {
     if (flow?.texts === undefined || flow.texts.length === 0) continue;
     const places = flow.texts.map(({ inside }) => inside(0));
     stored.write(path, withEquals(content, places));
+    // A text that a new package is refused for cannot change its meaning in silence.
+    const refused = new Set(checkTexts(flow, ANY_NAMES).map(({ place }) => JSON.stringify(place)));
     for (const text of flow.texts) {
-      if (checkTexts({ ...flow, texts: [text] }, OPEN_FLOW).length > 0) continue;
+      if (refused.has(JSON.stringify(text.inside(0)))) continue;
       const message = `${quoteText(text.text)} is now a text, and no longer computed. To compute it, begin it with =.`;
       stored.note({ message, place: text.place() });
     }

@@ -20,7 +20,7 @@ export interface ActivePackages {
   readonly uploads: ReadonlyMap<PackageModel, readonly PackageFile[]>;
 }
 
-/** @throws EngineError if a newer release has stored one of them, as that package may overlap with an upload */
+/** @throws EngineError if one of them does not compile, as that package may overlap with an upload */
 export async function activePackagesOf(services: Readers, tenant: string): Promise<ActivePackages> {
   const seenIds = (await listLiveDeployments(services.database))
     .filter((row) => row.state === 'active' && row.tenant === tenant)

@@ -56,6 +56,7 @@ test('a name is refused wherever the flow has it, or may be given it', () => {
     `inputs: {}\nvariables: { total: { shared: true } }\nsteps: [${sent}]`,
     `inputs: {}\nsteps: [{ for-each: total, in: '[1]', steps: [${sent}] }]`,
     `inputs: {}\nsteps: [{ set: { twice: =total * 2 } }, ${sent}]`,
+    'inputs: {}\nsteps: [{ flow: elsewhere, output: { receipt: paymentId } }]',
   ];
   for (const flow of flows)
     assert.deepEqual(
