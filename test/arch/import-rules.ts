@@ -194,6 +194,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/ports',
       'engine/telemetry/observe.ts',
       'engine/core',
+      'engine/store/upgrades/rewrite-packages.ts',
     ],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },

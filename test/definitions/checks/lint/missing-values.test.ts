@@ -255,10 +255,11 @@ const polling = (more) =>
   `{ repeat: { until: =s.isDone }, steps: [{ wait: { timer: P1M } }, { call: work, id: get-status, output: s }, ${more}] }`;
 
 for (const [expected, steps] of [
-  [/write ="4100-20"/, set('"4100-20"')],
-  [/write ="555-123-4567"/, set('555-123-4567')],
-  [/write ="030\/1234567"/, set('030/1234567')],
-  [/write ="12\/2030"/, set('12/2030')],
+  [/write ="4100-20"/, set('=4100-20')],
+  [/write ="555-123-4567"/, set('=555-123-4567')],
+  [/write ="030\/1234567"/, set('=030/1234567')],
+  [/write ="12\/2030"/, set('=12/2030')],
+  [null, set('"4100-20"')],
   [/write "4100-20"/, set(`'={ account: 4100-20 }'`)],
   [/for a date date\("2030-01-08"\)/, set(`'=[2030-01-08]'`)],
   [/write PT5M for minutes/, '{ wait: { timer: P5M } }'],
@@ -302,7 +303,7 @@ test('P1M is reported in a drawn loop that only polls, although gateways stand b
 
 test('a cycle that cancels its activity gets the same code in BPMN as in a flow, until it no longer cancels', () => {
   const steps = `{ try: [${work(1)}], on-timeout: { every: R3/PT1H, steps: [${work(2)}] } }`;
-  const files = packageOf(steps, {}, 6);
+  const files = packageOf(steps, {});
   const flow = files.find((file) => file.path === 'flows/p.yaml');
   const codesOf = (text) =>
     lintFiles([...files.filter((file) => file !== flow), ...filesOf({ 'bpmn/p.bpmn': text })]).map(

@@ -73,7 +73,7 @@ mistake(
   'a word without quotes in a handler for all errors',
   'NAME_UNKNOWN',
   `{ try: [{ call: ship, output: parcel }], on-error: { steps: [${pay('why: ="failed"')}] } }`,
-  ['="failed"', 'failed'],
+  ['="failed"', '=failed'],
 );
 mistake(
   'a misspelt variable after a merged result',

@@ -38,7 +38,7 @@ function judge(code, rows, files = {}) {
 
 describe('the input of a decision', () => {
   const decide = 'decide: approver, output: level';
-  const merging = `${START}, { call: a, input: { sum: order.amount }, merge: true }`;
+  const merging = `${START}, { call: a, input: { sum: =order.amount }, merge: true }`;
   judge(
     'DECISION_INPUT_MISSING',
     [
@@ -46,9 +46,9 @@ describe('the input of a decision', () => {
       [`${START}, { user-task: Check }`, decide, 'reads "amount"'],
       [START, `try: [{ call: a }], on-error: { steps: [{ ${decide} }] }`, 'reads "amount"'],
       [merging, decide, 'such as order.amount'],
-      ['{ call: a, input: { sum: order.amount } }', decide, 'declare the variable'],
-      [START, `${decide}, input: { amount: order.amount }`, null],
-      [`${START}, { set: { amount: order.amount } }`, decide, null],
+      ['{ call: a, input: { sum: =order.amount } }', decide, 'declare the variable'],
+      [START, `${decide}, input: { amount: =order.amount }`, null],
+      [`${START}, { set: { amount: =order.amount } }`, decide, null],
       [`${START}, { call: a, merge: true }`, decide, null],
       ['', decide, null],
     ],
@@ -80,7 +80,7 @@ describe('the values that a table is given', () => {
     'VALUE_MAY_BE_NULL',
     [
       [START, decide('order.tip'), 'column "amount"'],
-      [`${START}, { set: { amount: order.tip } }`, 'decide: approver, output: level', 'column "amount"'],
+      [`${START}, { set: { amount: =order.tip } }`, 'decide: approver, output: level', 'column "amount"'],
       [START, decide('order.total'), null],
       [START, decide('null'), null],
     ],
@@ -133,7 +133,7 @@ describe('a correlation key', () => {
     [START, wait('"if order = null then paid.id else order.id"'), null],
     ['{ start: in, variable: order, alias: { id: order.id } }', wait('paid.id'), null],
     ['{ start: in }', wait('payload.id'), null],
-    ['{ call: a, input: { id: paid.id } }', wait('paid.id'), null],
+    ['{ call: a, input: { id: =paid.id } }', wait('paid.id'), null],
   ]);
 });
 
@@ -174,7 +174,7 @@ describe('a store key with a time in a zone', () => {
 });
 
 describe('a setting without its =', () => {
-  const reviewed = `${START}, { set: { team: order.team } }, { user-task: Review, completed-by: reviewer, output: finance }`;
+  const reviewed = `${START}, { set: { team: =order.team } }, { user-task: Review, completed-by: reviewer, output: finance }`;
   judge(
     'KEY_MISLEADING',
     [
@@ -265,7 +265,7 @@ it('reports a parameter of a request that names an input without its =', () => {
       channels: [
         `{ name: api, transport: http, bind: "https://api.invalid", key-lifetime: P1D, request: { ${request} } }`,
       ],
-      'flows/p.yaml': 'steps: [{ call: api, input: { name: order.name } }]',
+      'flows/p.yaml': 'steps: [{ call: api, input: { name: =order.name } }]',
     });
     assert.deepEqual(
       findings.map(({ message }) => /write (\S+),/.exec(message)[1]),

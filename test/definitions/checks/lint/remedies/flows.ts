@@ -352,7 +352,7 @@ remedy(
   ['a }]', 'a, id: call-a-2 }]'],
   calls((p) => start(p).answer('call-a'), 'a a'),
 );
-remedy('in quotes', flow(`{ set: { x: ["a"] } }, ${USE}`), ['["a"]', `'["a"]'`], sends(start, { x: ['a'] }));
+remedy('in quotes', flow(`{ set: { x: ["a"] } }, ${USE}`), ['["a"]', `'=["a"]'`], sends(start, { x: ['a'] }));
 
 remedy(
   'read it before the wait',

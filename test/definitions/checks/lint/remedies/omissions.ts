@@ -11,11 +11,11 @@ const waitOf = (p) => p.snapshot.waits[0];
 
 remedy(
   'give it an input "amount"',
-  flow(`${ORDERED}, { decide: approver, output: level }, { call: a, input: { level: level } }`, {
+  flow(`${ORDERED}, { decide: approver, output: level }, { call: a, input: { level: =level } }`, {
     ...IN,
     ...APPROVER,
   }),
-  ['output: level', 'output: level, input: { amount: o.amount }'],
+  ['output: level', 'output: level, input: { amount: =o.amount }'],
   sends((p) => receive(p, { amount: 90_000 }), { level: 'manager' }),
 );
 
@@ -74,7 +74,7 @@ remedy(
 
 remedy(
   'put the value into the body',
-  flow(`${ORDERED}, { call: a, input: { id: o.id } }`, {
+  flow(`${ORDERED}, { call: a, input: { id: =o.id } }`, {
     channels: ["{ name: in, transport: http, bind: 'POST /orders/:id' }"],
   }),
   ['/:id', ''],

@@ -71,9 +71,7 @@ remedy(
 );
 
 const setting = (value) => flow(`{ set: { r: ${value} } }, { call: use }`);
-remedy('write ="4100-20"', setting('"4100-20"'), ['"4100', '=$&'], gives({}, '4100-20'));
-remedy('write ="10115"', setting('"10115"'), ['"10115', '=$&'], gives({}, '10115'));
-remedy('or remove the quotes', setting('"10115"'), ['"10115"', '10115'], gives({}, 10_115));
+remedy('write ="4100-20"', setting('=4100-20'), ['4100-20', '"$&"'], gives({}, '4100-20'));
 remedy('write PT5M', setting('="P5M"'), ['P5M', 'PT5M'], gives({}, 'PT5M'));
 remedy('P0Y5M if you mean months', setting('="P5M"'), ['P5M', 'P0Y5M'], gives({}, 'P0Y5M'));
 
