@@ -18,7 +18,7 @@ const hasUnjudgedAttempt = (row: string): string => `(${row}.attempts <> ${row}.
  * person, but the key does not count as expired, or every request that had waited for a day would raise an incident.
  */
 const unrecordedDoubtSince = (row: string): string => `CASE
-        WHEN COALESCE(${row}.last_error ~ '^the peer (did not answer|answered (303|5(?!03)))', true) THEN ${row}.created_at
+        WHEN COALESCE(${row}.last_error ~ '^the peer (did not answer|answered (303|50[^3]|5[1-9]))', true) THEN ${row}.created_at
         ELSE now() END`;
 
 /** Builds SQL for the start of the first attempt of the outbox row that is in doubt, or null. */
