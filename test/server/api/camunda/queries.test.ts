@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { createCamundaClient } from '@camunda8/orchestration-cluster-api';
-import { idOf, keyOf } from '../../../../server/api/camunda/v8/keys.ts';
+import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { keysEnv } from '../../../support/encryption.ts';
 import {
@@ -492,7 +492,9 @@ for (const target of testDatabases()) {
       await client.completeJob({ jobKey: (await api.jobs('pack'))[0].jobKey });
       const [{ incidentKey, errorType }] = await incidents({ state: 'ACTIVE' });
       assert.equal(errorType, 'CONDITION_ERROR');
-      await api.rest('PUT', `process-instance/${idOf(processInstanceKey)}/variables/size`, { value: 2 });
+      await api.ok('PUT', `/v2/element-instances/${processInstanceKey}/variables`, {
+        variables: { size: 2 },
+      });
       await client.resolveIncident({ incidentKey });
       assert.equal((await client.getIncident({ incidentKey }, now)).state, 'RESOLVED');
       assert.equal(

@@ -63,9 +63,11 @@ for (const target of anyDatabase()) {
       ])
         statuses.push(await publish('opened', key, id, ttl));
       assert.deepEqual(statuses, [200, 200, 200, 409, 409, 200, 200, 409]);
+      // Camunda compares no content, so other variables are no mistake of their own.
+      assert.equal(await publish('opened', 'k1', 'kept', 60_000, { other: 1 }), 409);
       assert.equal((await api.jobs('aJob')).length, 5);
       assert.equal(await publish('opened', '', 'brief', 200), 200);
-      await eventually(async () => (await publish('opened', '', 'brief', 200)) === 200);
+      await eventually(async () => (await publish('opened', '', 'brief', 200, { other: 1 })) === 200);
       assert.equal((await api.jobs('aJob')).length, 2);
     });
 
