@@ -8,6 +8,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import { taskLimits } from '../../channels/pull/task-limits.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
+import { Holds } from '../../engine/deployments/hold/holds.ts';
 import { RemovedTenants } from '../../engine/deployments/removed-tenants.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { createMetrics } from '../../engine/telemetry/metrics.ts';
@@ -143,6 +144,8 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       hasFormerSecrets: () => false,
       catchUp: () => Promise.resolve(),
       removed: new RemovedTenants(null),
+      holds: new Holds(),
+      revisionCount: () => 0,
     },
     deadLetters: {
       replay: () => Promise.reject(unexpected('replay')),

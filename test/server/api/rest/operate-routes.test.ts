@@ -5,6 +5,7 @@ import { Temporal } from '../../../../definitions/data/values/value.ts';
 import { DecisionDirectory } from '../../../../definitions/dmn/decision-directory.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { rulesOf } from '../../../../definitions/model/rules.ts';
+import { Holds } from '../../../../engine/deployments/hold/holds.ts';
 import { RemovedTenants } from '../../../../engine/deployments/removed-tenants.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
@@ -97,6 +98,7 @@ for (const target of testDatabases()) {
           live: () => live,
           hasFormerSecrets: () => false,
           removed: new RemovedTenants(null),
+          holds: new Holds(),
         },
         instances: {
           ...noInstanceCommands,
