@@ -85,6 +85,7 @@ const BODIES = [
   [/^\/sutra.*\/variables$/, { variables: { a: 1 } }],
   [/\/move$/, { moves: [{ from: 'work-it', to: 'mail-it' }] }],
   [/\/migrate$/, { deploymentId: `dep-${'0'.repeat(24)}` }],
+  [/\/repair$/, { files: [{ path: 'package.yaml', text: '' }] }],
   [/\/data$/, '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b--\r\n'],
   [/./, {}],
 ];
