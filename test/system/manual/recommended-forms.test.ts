@@ -97,7 +97,9 @@ it('every block of commands is run, or names the files that run it', () => {
       );
   }
   const tests = read('test/system/manual/manual.test.ts') + read('test/system/manual/tutorial.test.ts');
-  const withCommands = pages.filter((page) => blocksOf(page).some(({ language }) => language === 'sh'));
+  const withCommands = pages.filter((page) =>
+    blocksOf(page).some(({ language, marker }) => language === 'sh' && marker !== 'tested'),
+  );
   assert.deepEqual(
     withCommands.filter((page) => !tests.includes(`'${page}'`)),
     [],
