@@ -138,7 +138,7 @@ for (const target of postgresqlOnly()) {
 
     it('start one instance for copies of a message that come to both at once', async () => {
       const answers = await Promise.all(
-        Array.from({ length: 40 }, (_, n) => insist(n, '/channels/orders', { n }, 'herd')),
+        Array.from({ length: 40 }, (_, n) => insist(n, '/channels/orders', { n: 1 }, 'herd')),
       );
       for (const answer of answers) assert.equal(answer.status, 202, JSON.stringify(answer.body));
       assert.equal(new Set(answers.map(({ body }) => body.instanceId)).size, 1);
