@@ -91,7 +91,7 @@ for (const target of testDatabases()) {
       const { entries } = await ok(engine, 'GET', `/sutra/instances/${id}/history`);
       const keys = entries.filter(({ event }) => event === 'sent').map(({ detail }) => detail.idempotencyKey);
       assert.deepEqual(
-        keys.map((key) => key.split(':call-')[0]),
+        keys.map((key) => key.split(':c')[0]),
         [id, id],
       );
     });

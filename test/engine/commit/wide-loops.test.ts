@@ -38,7 +38,10 @@ for (const target of postgresqlOnly()) {
     const { engine, url } = await start(t);
     const run = await Saga.begin(engine, [loopOf(40, { steps: [saga(pay({ input: { item: '=item' } }))] })]);
     const other = await run.take('other');
-    const [part] = other.idempotencyKey.split('.');
+    // Only the stored form of a key names its part.
+    const rows = await engine.engine.database.knex('external_task').select('id', 'idempotency_key');
+    const partOf = ({ id }) => rows.find((row) => row.id === id).idempotency_key.split('.')[0];
+    const part = partOf(other);
     const payments = await engine.fetchTasks(run.channel('pay'), { maxTasks: 40, lockDuration: 'PT5M' });
     const session = await connect(url);
     try {
@@ -50,7 +53,7 @@ for (const target of postgresqlOnly()) {
       await session.end();
     }
     await run.complete(
-      payments.find(({ idempotencyKey }) => idempotencyKey.startsWith(`${part}.`)),
+      payments.find((task) => partOf(task) === part),
       { id: 'late' },
     );
     assert.equal((await eventually(async () => (await run.poll('undo'))[0])).body.id, 'late');

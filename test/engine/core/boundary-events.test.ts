@@ -141,7 +141,8 @@ test('the header and event of the message can be named at the boundary event onl
     ['s -> t', 'stop -> rescue'],
   );
   const instance = new Instance(process).start().deliver('stop', 1).complete('rescue');
-  assert.deepEqual(instance.variables, { x: 1, h: null });
+  assert.deepEqual(instance.variables, { x: 1 });
+  assert.match(instance.snapshot.failure.message, /there is no variable 'header'/);
 });
 
 // --- BPMN errors -----------------------------------------------------------------------------------

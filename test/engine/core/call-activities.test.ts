@@ -82,7 +82,14 @@ scenario(
   'nothing of the caller is visible in the called process, and nothing that it writes leaks',
   calling('called', { params: {}, results: { seen: 'seen' } }),
   [
-    [begin({ secret: 1 }), { active: 't', variables: { secret: 1 } }],
+    [
+      begin({ secret: 1 }),
+      {
+        active: 't',
+        variables: { secret: 1 },
+        check: (i) => assert.deepEqual(i.variablesIn('c'), [{ seen: false }]),
+      },
+    ],
     [written({ secret: 9 }, 't'), { active: 't', variables: { secret: 1 } }],
     [done('t'), { active: 'next', variables: { secret: 1, seen: 9 } }],
   ],
@@ -90,7 +97,12 @@ scenario(
     callable: [
       processModel(
         'called',
-        [start('cs'), data('look', ['seen = secret']), userTask('t'), data('again', ['seen = secret'])],
+        [
+          start('cs'),
+          data('look', ['seen = secret != null']),
+          userTask('t'),
+          data('again', ['seen = secret']),
+        ],
         ['cs -> look -> t -> again'],
       ),
     ],
@@ -147,10 +159,9 @@ for (const [x, expected] of [
   [11, 'first'],
   [6, 'second'],
   [1, 'third'],
-  [null, 'third'],
 ] as const) {
   scenario(
-    `a dispatch takes the first case that holds: ${x ?? 'null'} leads to the ${expected}`,
+    `a dispatch takes the first case that holds: ${x} leads to the ${expected}`,
     calling(cases),
     [
       [begin({ x }), expected],
@@ -172,7 +183,11 @@ const notCalled: Record<string, readonly [ProcessDefinition, code: string]> = {
   'a dispatch without a match': [calling(dispatch({ 'x > 10': 'one' })), 'SUTRA.CORE.DISPATCH_NO_MATCH'],
   'an expression that yields no text': [calling('=x'), 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN'],
   'an expression that yields an empty text': [calling('=""'), 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN'],
-  'an expression that yields null': [calling('=nothing'), 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN'],
+  'an expression that yields null': [calling('=null'), 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN'],
+  'a dispatch whose case is null': [
+    calling(dispatch({ 'x > null': 'one' })),
+    'SUTRA.CORE.CONDITION_NOT_BOOLEAN',
+  ],
   'a dispatch whose case is no condition': [
     calling(dispatch({ x: 'one' })),
     'SUTRA.CORE.CONDITION_NOT_BOOLEAN',

@@ -22,19 +22,21 @@ function calling(node: NodeSpec, ...more: readonly NodeSpec[]): Instance {
   );
 }
 
+const keyOf = ({ sends }: Instance) => sends[0].idempotencyKey;
 const variables = { amount: 12.5, order: { id: 'A' } };
 
 test('a call without parameters sends all visible variables as JSON, under a key that names its instance', () => {
   const instance = calling(call('c', 'jobs')).start({ variables });
   const [send, ...others] = instance.sends;
   assert.deepEqual(others, []);
+  assert.match(keyOf(instance), new RegExp(`^${INSTANCE_ID}:call-3~c[0-9a-z]{16}$`));
   assert.deepEqual(send, {
     kind: 'send',
     deploymentId: DEPLOYMENT_ID,
     processId: 'p',
     elementId: 'c',
     channel: 'jobs',
-    idempotencyKey: `${INSTANCE_ID}:call-3`,
+    idempotencyKey: keyOf(instance),
     headers: {},
     contentType: 'application/json',
     body: variables,
@@ -50,11 +52,11 @@ test('a call without parameters sends all visible variables as JSON, under a key
 
 test('q:param, q:header and the content type shape the request', () => {
   const options: CallOptions = {
-    params: { id: 'order.id', double: 'amount * 2', nothing: 'missing' },
+    params: { id: 'order.id', double: 'amount * 2', nothing: 'order.missing' },
     headers: {
       'x-id': 'order.id',
       'x-amount': 'amount',
-      'x-none': 'missing',
+      'x-none': 'order.missing',
       'sutra-park-instance': '"evil"',
     },
     contentType: 'application/vnd.acme+json',
@@ -144,17 +146,13 @@ test('an answer under a key that no call waits for is refused and changes nothin
       { kind: 'refused', code: 'SUTRA.INBOUND.NOT_CORRELATED', again: false },
     );
   }
-  assert.equal(
-    instance.send('elsewhere', {}, { key: `${INSTANCE_ID}:call-3` }).kind,
-    'refused',
-    'another channel',
-  );
+  assert.equal(instance.send('elsewhere', {}, { key: keyOf(instance) }).kind, 'refused', 'another channel');
   assert.equal(instance.snapshot, before);
 });
 
 test('a second answer to the same call is refused', () => {
   const instance = calling(call('c', 'jobs')).start();
-  const key = `${INSTANCE_ID}:call-3`;
+  const key = keyOf(instance);
   assert.equal(instance.send('jobs', {}, { key }).kind, 'advanced');
   assert.equal(instance.send('jobs', {}, { key }).kind, 'refused');
 });
@@ -163,7 +161,7 @@ test('the answer may come on the response channel, and under the key on the requ
   const node = call('c', 'jobs', { response: source('results') });
   for (const channel of ['results', 'jobs']) {
     const instance = calling(node).start();
-    assert.equal(instance.send(channel, {}, { key: `${INSTANCE_ID}:call-3` }).kind, 'advanced');
+    assert.equal(instance.send(channel, {}, { key: keyOf(instance) }).kind, 'advanced');
   }
 });
 
@@ -189,7 +187,7 @@ test('an answer that carries the alias of the call comes home, and the request i
   );
   assert.deepEqual(instance.active, ['next']);
   assert.deepEqual(instance.ofKind('callWithdrawn'), [
-    { kind: 'callWithdrawn', idempotencyKey: `${INSTANCE_ID}:call-3`, elementId: 'c' },
+    { kind: 'callWithdrawn', idempotencyKey: keyOf(instance), elementId: 'c' },
   ]);
 });
 
@@ -231,11 +229,11 @@ test('a call that times out is withdrawn, and without a catcher the instance fai
   assert.equal(instance.failureCode, 'SUTRA.CALL.TIMEOUT');
   assert.deepEqual(
     instance.ofKind('callWithdrawn').map(({ idempotencyKey }) => idempotencyKey),
-    [`${INSTANCE_ID}:call-3`],
+    [keyOf(instance)],
   );
   assert.deepEqual(instance.ofKind('timerCleared'), []);
   assert.deepEqual(instance.waits, []);
-  const late = instance.send('jobs', {}, { key: `${INSTANCE_ID}:call-3` });
+  const late = instance.send('jobs', {}, { key: keyOf(instance) });
   assert.ok(late.kind === 'refused');
   assert.deepEqual([late.code, late.isRetryable], ['SUTRA.INBOUND.NOT_CORRELATED', false]);
 });
@@ -269,7 +267,7 @@ for (const [what, code] of [
     assert.equal(instance.variables['code'], 'SUTRA.CALL.TIMEOUT');
     assert.equal(instance.variables['why'], 'no answer came within 5000 milliseconds');
     assert.equal(instance.ofKind('callWithdrawn').length, 1);
-    assert.equal(instance.send('jobs', {}, { key: `${INSTANCE_ID}:call-3` }).kind, 'refused');
+    assert.equal(instance.send('jobs', {}, { key: keyOf(instance) }).kind, 'refused');
   });
 }
 

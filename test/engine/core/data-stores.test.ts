@@ -123,7 +123,7 @@ const cases: readonly Case[] = [
   },
   {
     what: 'null is written as a value',
-    mappings: [writing(record('stock', '"A"'), 'nothing')],
+    mappings: [writing(record('stock', '"A"'), 'null')],
     records: { A: item },
     written: [['stock', 'A', null]],
   },
@@ -213,7 +213,7 @@ const refused: readonly (readonly [string, DataMapping, Value, string])[] = [
     [1],
     'RECORD_FIELD_INVALID',
   ],
-  ['a key that is null', reading('x', record('stock', 'nothing')), item, 'RECORD_KEY_INVALID'],
+  ['a key that is null', reading('x', record('stock', 'null')), item, 'RECORD_KEY_INVALID'],
   ['a key that is a context', writing(record('stock', '{a: 1}'), '1'), item, 'RECORD_KEY_INVALID'],
   ['a value that cannot be evaluated', writing(record('stock', '"A"'), '[1..n]'), item, 'EXPRESSION_FAILED'],
 ];

@@ -70,7 +70,7 @@ test('an expression that gives no value a variable can hold fails the instance a
   const instance = after(data('d', ['x = 1', 'y = [1..z]']), { z: 3 });
   assert.equal(instance.failureCode, 'SUTRA.CORE.EXPRESSION_FAILED');
   assert.equal(instance.snapshot.failure?.elementId, 'd');
-  assert.deepEqual(instance.variables, { z: 3, x: 1 }, 'what was done before stays');
+  assert.deepEqual(instance.variables, { z: 3 }, 'a retry makes the earlier assignment again');
 });
 
 test('names of the prototype are names like any other', () => {
@@ -82,9 +82,11 @@ test('names of the prototype are names like any other', () => {
   assert.equal(Object.getPrototypeOf(instance.variables), Object.prototype);
 });
 
-test('a variable that no one wrote is null, also when its name is one of the prototype', () => {
-  const instance = after(data('d', ['a = toString', 'b = constructor', 'c = hasOwnProperty']), {});
-  assert.deepEqual(instance.variables, { a: null, b: null, c: null });
+test('a variable that no one wrote is missing, also when its name is one of the prototype', () => {
+  for (const name of ['toString', 'constructor', 'hasOwnProperty']) {
+    const { snapshot } = after(data('d', [`a = ${name}`]), {});
+    assert.match(snapshot.failure.message, new RegExp(`there is no variable '${name}'`));
+  }
 });
 
 test('completing a user task merges what was entered before its assignments run', () => {

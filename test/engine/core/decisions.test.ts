@@ -31,6 +31,7 @@ const decisions = decisionsOf(
   literal('Both', '{total: score + Credit Score, half: score / 2}', { inputs: ['score', 'Credit Score'] }),
   literal('Offer', '{risk: Risk, name: name}', { inputs: ['name'], decisions: ['Risk'] }),
   literal('All', '{a: a, b: b, c: c}', { inputs: ['a', 'b', 'c'] }),
+  literal('First', 'a', { inputs: ['a'] }),
   literal('Third', 'score / 3', { inputs: ['score'] }),
   literal('Next Day', 'day + duration("P1D")', { inputs: ['day'] }),
   literal('Range', '[1..score]', { inputs: ['score'] }),
@@ -78,10 +79,10 @@ describe('a decision', () => {
     ],
     [
       'takes a parameter that is null for its input',
-      'Risk',
-      { params: { score: 'null' }, output: 'risk' },
-      { score: 5, risk: 'unknown' },
-      { score: 5, risk: null },
+      'First',
+      { params: { a: 'null' }, output: 'x' },
+      { a: 5, x: 'unknown' },
+      { a: 5, x: null },
     ],
     [
       'takes a parameter whose name has spaces',
@@ -111,7 +112,6 @@ describe('a decision', () => {
       { name: 'Ann' },
       { name: 'Ann', x: { risk: 'low', name: 'Ann' } },
     ],
-    ['has null for what is not there', 'Twice', { output: 'x' }, {}, { x: null }],
     [
       'lets a context become variables when it has no output variable',
       'Both',
@@ -120,7 +120,13 @@ describe('a decision', () => {
       { score: 4, 'Credit Score': 1, half: 2, total: 5 },
     ],
     ['gives another value as an answer is given', 'Risk', {}, { score: 5 }, { score: 5, payload: 'high' }],
-    ['changes nothing when it is null', 'Twice', {}, { payload: 'old' }, { payload: 'old' }],
+    [
+      'changes nothing when it is null',
+      'First',
+      {},
+      { a: null, payload: 'old' },
+      { a: null, payload: 'old' },
+    ],
     [
       'reads a date out of a text, and gives one',
       'Next Day',
@@ -140,7 +146,7 @@ describe('a decision', () => {
     scenario(what, deciding(name, options), [[begin(before), { active: 'next', variables: after }]]);
   }
 
-  test('has, of any inputs, the parameters before the variables, and null for the rest', () => {
+  test('has, of any inputs, the parameters before the variables, and fails if one is missing', () => {
     const values = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.oneof(fc.integer(), fc.constant(null)));
     fc.assert(
       fc.property(values, values, (variables, given) => {
@@ -148,8 +154,10 @@ describe('a decision', () => {
           Object.entries(given).map(([name, value]) => [name, String(value)]),
         );
         const instance = new Instance(deciding('All', { params, output: 'x' })).start({ variables });
-        const expected = { a: null, b: null, c: null, ...variables, ...given };
-        assert.deepEqual(instance.variables, { ...variables, x: expected });
+        const expected = { ...variables, ...given };
+        if (Object.keys(expected).length < 3)
+          assert.equal(instance.failureCode, 'SUTRA.CORE.DECISION_FAILED');
+        else assert.deepEqual(instance.variables, { ...variables, x: expected });
       }),
       { numRuns: 50 },
     );
@@ -208,7 +216,7 @@ describe('a decision sees and writes what its place allows:', () => {
       [start('s'), callActivity('c', 'called', { params: {}, results: { got: 'x' } }), next],
       ['s -> c -> next'],
     ),
-    [[begin({ 'Credit Score': 4 }), { active: 'next', variables: { 'Credit Score': 4, got: null } }]],
+    [[begin({ 'Credit Score': 4 }), { active: 'd', failure: 'SUTRA.CORE.DECISION_FAILED' }]],
     { callable: [called] },
   );
 

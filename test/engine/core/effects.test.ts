@@ -41,7 +41,7 @@ for (const [kind, sender] of Object.entries(senders)) {
         processId: 'p',
         elementId: 'x',
         channel: 'out',
-        idempotencyKey: `${INSTANCE_ID}:3`,
+        idempotencyKey: instance.sends[0].idempotencyKey,
         headers: {},
         contentType: null,
         body: { id: 7 },
@@ -86,7 +86,7 @@ test('two sends never have the same key', () => {
   const instance = new Instance(process).start().complete('u');
   const keys = instance.sends.map(({ idempotencyKey }) => idempotencyKey);
   assert.equal(new Set(keys).size, 3);
-  for (const key of keys) assert.match(key, new RegExp(`^${INSTANCE_ID}:\\d+$`));
+  for (const key of keys) assert.match(key, new RegExp(`^${INSTANCE_ID}:\\d+~s[0-9a-z]{16}$`));
 });
 
 const repliers: Record<string, NodeSpec> = {
@@ -139,7 +139,7 @@ test('the journal tells the way of an order, without a payload', () => {
   });
   instance.answer('score', { score: 3 });
   const journal = instance.effects.filter((effect) => effect.kind === 'history');
-  const key = `${INSTANCE_ID}:call-3`;
+  const key = instance.sends[0].idempotencyKey;
   assert.deepEqual(
     journal.map(({ event, elementId, detail }) => [event, elementId, detail]),
     [

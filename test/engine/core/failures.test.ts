@@ -43,7 +43,7 @@ const failing = processModel(
 );
 
 test('a failure keeps its token, and the other tokens of the step run on', () => {
-  const instance = new Instance(failing).start();
+  const instance = new Instance(failing).start({ variables: { go: false } });
   assert.equal(instance.status, 'failed');
   assert.deepEqual(instance.active, ['a', 't', 'x']);
   const token = instance.snapshot.tokens.find(({ state }) => state === 'failed');
@@ -125,7 +125,7 @@ test('a call whose work is done is not repeated when what comes after it has fai
   assert.equal(instance.snapshot.tokens[0]?.failedIn, 'completing');
   const corrected = Instance.at(process, {
     ...instance.snapshot,
-    scopes: instance.snapshot.scopes.map((scope) => ({ ...scope, variables: { order: {} } })),
+    scopes: instance.snapshot.scopes.map((scope) => ({ ...scope, variables: { order: {}, go: false } })),
   }).retry();
   assert.equal(corrected.failureCode, 'SUTRA.CORE.NO_FLOW_TAKEN');
   assert.equal(corrected.snapshot.tokens[0]?.failedIn, 'leaving');

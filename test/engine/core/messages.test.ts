@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { matchesPattern } from '../../../definitions/model/message-types.ts';
 import { aliasText, MAX_ALIAS_LENGTH } from '../../../engine/core/data/aliases.ts';
+import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import {
   call,
   catchEvent,
@@ -86,7 +87,7 @@ test('what was sent by a throw event comes home to a catch event on its channel 
     ['s -> ask -> m -> e'],
   );
   const instance = new Instance(process).start();
-  const key = instance.sends[0]?.idempotencyKey ?? '';
+  const key = publicKeyOf(instance.sends[0].idempotencyKey);
   assert.equal(instance.sends[0]?.expectsAnswer, false);
   assert.equal(instance.send('peer', { a: 2 }, { key }).kind, 'advanced');
   assert.equal(instance.status, 'completed');
@@ -202,7 +203,7 @@ test('the message that starts an instance is stored, and its header and event ca
   });
   const process = processModel(
     'p',
-    [first, userTask('a', { assign: ['seen = header', 'p = payload'] })],
+    [first, userTask('a', { assign: ['seen = header != null', 'p = payload != null'] })],
     ['s -> a'],
   );
   const instance = new Instance(process).start({
@@ -215,7 +216,7 @@ test('the message that starts an instance is stored, and its header and event ca
     { name: 'event', value: 'true' },
   ]);
   assert.deepEqual(instance.variables, { order: { id: 7 } });
-  assert.deepEqual(instance.complete('a').variables, { order: { id: 7 }, seen: null, p: null });
+  assert.deepEqual(instance.complete('a').variables, { order: { id: 7 }, seen: false, p: false });
 });
 
 test('a start whose alias yields null registers nothing', () => {

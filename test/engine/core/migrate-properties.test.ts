@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { rulesOf } from '../../../definitions/model/rules.ts';
 import type { Effect } from '../../../engine/core/state/effect.ts';
 import { encodePart, encodeSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
@@ -27,6 +28,12 @@ const plans: fc.Arbitrary<Plan> = fc.oneof(
 
 function modelOf(plan: Plan): Played {
   return 'block' in plan ? blockModel(plan.block) : { process: graphModel(plan.graph) };
+}
+
+/** A stable key follows from the ids of its elements, so only numbered keys are the same under other names. */
+function withNumberedKeys({ process, callable = [] }: Played): Played {
+  const rules = rulesOf([], { hasStableKeys: false });
+  return { process: { ...process, rules }, callable: callable.map((called) => ({ ...called, rules })) };
 }
 
 const anew = (id: string): string => `${id}~`;
@@ -169,7 +176,7 @@ test('M4: in a model with the same elements nothing of an instance changes, and 
 test('M4: with all elements renamed and mapped, nothing changes but their names', () => {
   fc.assert(
     fc.property(plans, picks, fc.nat(), (plan, stream, pick) => {
-      const model = modelOf(plan);
+      const model = withNumberedKeys(modelOf(plan));
       const course = courseOf(model, stream, pick);
       if (course !== null) checkEqualModel(model, renamedAll(model, anew), anew, course);
     }),

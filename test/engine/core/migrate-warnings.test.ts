@@ -118,7 +118,7 @@ for (const [name, [flows, expected]] of Object.entries({
   ],
   'a step after a new answer': [(field) => later({ ...ASSESS, id: 'again' }, use(`score.${field}`)), ''],
   'a step after its assignment': [
-    (field) => later({ set: { [`score.${field}`]: 'low' } }, use(`score.${field}`)),
+    (field) => later({ set: { [`score.${field}`]: '="low"' } }, use(`score.${field}`)),
     '',
   ],
   'the undo step of a later answer': [

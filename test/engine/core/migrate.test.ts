@@ -265,7 +265,9 @@ describe('M6: a failed instance', () => {
         [start('s'), exclusive(id), userTask('a'), next],
         [`s -> ${id}`, `${id} -> a if no`, flow],
       );
-    const instance = between(at('x', 'a -> next'), at('y', 'y -> next default')).start();
+    const instance = between(at('x', 'a -> next'), at('y', 'y -> next default')).start({
+      variables: { no: false },
+    });
     assert.equal(instance.failureCode, 'SUTRA.CORE.NO_FLOW_TAKEN');
     const { failure } = instance.snapshot;
     migrated(instance, { x: 'y' });

@@ -118,8 +118,10 @@ const failing = processModel(
   ['s -> fork', 'fork -> x -> e if go', 'fork -> y -> e if go', 'fork -> a -> b -> e'],
 );
 
+const failed = () => new Instance(failing).start({ variables: { go: false } });
+
 test('V4: an instance is failed until no failed token is left', () => {
-  const instance = new Instance(failing).start();
+  const instance = failed();
   assert.equal(instance.failureCode, 'SUTRA.CORE.NO_FLOW_TAKEN');
   const first = instance.snapshot.failure?.elementId ?? '';
   const second = first === 'x' ? 'y' : 'x';
@@ -138,7 +140,7 @@ test('V4: an instance is failed until no failed token is left', () => {
 });
 
 test('V4: the failure stays when another token is moved, or when the target fails as well', () => {
-  const instance = moved(new Instance(failing).start(), [to('a', 'b')]);
+  const instance = moved(failed(), [to('a', 'b')]);
   assert.equal(instance.failureCode, 'SUTRA.CORE.NO_FLOW_TAKEN');
   moved(instance, [to('x', 'y'), to('y', 'x')]);
   assert.equal(instance.failureCode, 'SUTRA.CORE.NO_FLOW_TAKEN');

@@ -73,9 +73,12 @@ for (const isTestedBefore of [false, true]) {
   );
 
   scenario(
-    `tested ${when} each run, null counts as false`,
+    `tested ${when} each run, null fails the loop`,
     looping(userTask('t'), { condition: 'again', isTestedBefore }),
-    [[begin(), isTestedBefore ? 'next' : 't']],
+    [
+      ...(isTestedBefore ? [] : [[begin(), 't']]),
+      [isTestedBefore ? begin() : done('t'), { active: 't', failure: 'SUTRA.CORE.CONDITION_NOT_BOOLEAN' }],
+    ],
   );
 }
 

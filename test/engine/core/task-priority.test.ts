@@ -21,7 +21,7 @@ function instanceOf(priority: string, node: NodeSpec, ...inner: readonly string[
 
 const calling = (priority: string, variables: Context = {}): Instance =>
   instanceOf(priority, call('c', 'jobs', { params: { rank: 'rank' }, headers: { rank: '"7"' } })).start({
-    variables,
+    variables: { rank: null, ...variables },
   });
 
 describe('the priority of a task', () => {
@@ -68,7 +68,6 @@ describe('the priority of a task', () => {
     ['1e30', {}, /is a number out of range/],
     ['1.234567890123456789', {}, /not whole, or out of range/],
     ['[1]', {}, /is a list/],
-    ['order.rank', { order: { rank: 5 } }, /is null/],
   ] as const) {
     it(`that is none fails the element and sends nothing: ${priority} of ${JSON.stringify(variables)}`, () => {
       const instance = calling(priority, variables);

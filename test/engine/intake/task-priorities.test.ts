@@ -119,9 +119,9 @@ for (const target of testDatabases()) {
         for (const rank of ['high', null, 1.5, 2_147_483_648]) {
           const id = await begin(channel, { rank });
           const { status, failure } = await engine.instance(id);
-          // The priority of a send is computed with `number`, which fails on this string.
+          // The priority of a send is computed with `number`, which fails on a word or on null.
           const cause =
-            channel === 'sends' && rank === 'high' ? 'EXPRESSION_FAILED' : 'TASK_PRIORITY_INVALID';
+            channel === 'sends' && typeof rank !== 'number' ? 'EXPRESSION_FAILED' : 'TASK_PRIORITY_INVALID';
           assert.deepEqual(
             [status, failure?.code, failure?.elementId],
             ['failed', `SUTRA.CORE.${cause}`, element],

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { CallTargets } from '../../../engine/commit/apply/call-targets.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import { DEPLOYMENT_ID, inbound, Instance, INSTANCE_ID, START_MS } from '../../engine/core/instance.ts';
-import { migrated, NEXT_ID } from '../../engine/core/migration.ts';
+import { migration, NEXT_ID } from '../../engine/core/migration.ts';
 import { modelOf } from '../../engine/core/package-migration.ts';
 import { flows, packageFiles, call as task } from '../../support/packages.ts';
 
@@ -50,6 +50,12 @@ function started(steps, request = FAILED, versions = [''], more = {}) {
   const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), requestOf, ...more };
   const instance = new Instance(models[0].processes.get('p'), options).start();
   return Object.assign(instance, { options, readCount: () => readCount });
+}
+
+function migrated(instance) {
+  instance.mustAdvance(migration());
+  instance.options.channels = instance.options.calls.channelsOf(NEXT_ID);
+  return instance;
 }
 
 const fired = (instance) =>
@@ -297,9 +303,13 @@ test('a call that was stored without a digest is not repeated after its timeout 
     ['', { busyUntilMs: null, isInDoubt: false }, null],
     [READS, FAILED, null],
   ]) {
-    const instance = started(`{ try: [${call('first')}], on-error: ${handler} }`, request, [pay]);
-    const waits = instance.snapshot.waits.map(({ digest: _, ...wait }) => wait);
-    instance.snapshot = { ...instance.snapshot, waits };
+    const { process, snapshot, options } = started(
+      `{ try: [${call('first')}], on-error: ${handler} }`,
+      request,
+      [pay],
+    );
+    const waits = snapshot.waits.map(({ digest: _, ...wait }) => wait);
+    const instance = Instance.at(process, { ...snapshot, waits }, options);
     instance.mustAdvance({ kind: 'timer', waitId: waits.find(({ kind }) => kind === 'timer').id });
     assert.equal(instance.failureCode, expected, pay);
   }
