@@ -1,7 +1,7 @@
 /** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
-import { HOLD_CODES } from '../store/instances/holds.ts';
+import { HOLD_CODES } from '../store/holds.ts';
 import { intakeCodes } from '../turns/codes.ts';
 
 /**

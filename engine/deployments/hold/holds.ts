@@ -8,7 +8,7 @@
  */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { isInScope, type Scope } from '../../ports/scope.ts';
-import { HOLD_CODES, MISFIT, UNREADABLE, type ModuleName } from '../../store/instances/holds.ts';
+import { HOLD_CODES, MISFIT, UNREADABLE, type ModuleName } from '../../store/holds.ts';
 import type { DeploymentRow } from '../../store/queries/deployments.ts';
 import type { Misfit } from './misfit.ts';
 

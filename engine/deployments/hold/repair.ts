@@ -17,7 +17,7 @@ import type { Scope } from '../../ports/scope.ts';
 import { readDeploymentFiles } from '../../store/deployments.ts';
 import { afterCommit } from '../../store/driver/connection-errors.ts';
 import type { Database } from '../../store/driver/database.ts';
-import { countHeldInstances } from '../../store/instances/holds.ts';
+import { countHeldInstances } from '../../store/holds.ts';
 import { followActivation } from '../../store/notices.ts';
 import { readRepairTarget, replaceRunnableFiles, type RepairTarget } from '../../store/runnable-files.ts';
 import { readStartTimers } from '../../store/triggers/start-timers.ts';

@@ -18,7 +18,7 @@ import { isPaged } from '../../core/state/snapshot-pages.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../../store/driver/database.ts';
-import * as store from '../../store/instances/holds.ts';
+import * as store from '../../store/holds.ts';
 import { raiseInstanceIncidents, type InstanceIncident } from '../../store/instances/journal.ts';
 import { readAllParts } from '../../store/instances/parts.ts';
 import { readInstance } from '../../store/queries/instances.ts';

@@ -4,9 +4,9 @@
  * An open incident with one of `HOLD_CODES` is the only record of a hold. It is raised and closed under the instance's lock, in the
  * commit that stops or restarts the instance's tasks, timers and calls.
  */
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningIds, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
-import { openingPacked } from './packed-text.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { returningIds, returningNothing, returningOne, returningRows } from './driver/returning.ts';
+import { openingPacked } from './instances/packed-text.ts';
 
 export const UNREADABLE = 'SUTRA.DEPLOYMENT.UNREADABLE';
 export const MISFIT = 'SUTRA.DEPLOYMENT.INSTANCE_MISFIT';
