@@ -13,6 +13,7 @@ import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { addEquals, writeFlowsAsBpmn } from './flows/rewrite-flows.ts';
 import { removeIgnoredSettings, stateDialects } from './rewrite-bpmn.ts';
+import { rewriteRows } from './rewrite-rows.ts';
 import {
   keepWaitingForResponses,
   removeRefusedEdition,
@@ -102,6 +103,7 @@ export async function rewritePackages(transaction: Connection, log: Log): Promis
     log.info('deployment-rewritten', { deploymentId: id, places: rewrites.length });
   }
   if (unindexedIds.length > 0) await run(transaction, DELETE_TERMS, unindexedIds);
+  await rewriteRows(transaction);
 }
 
 /** Says what a person must do about the live packages, and changes nothing. */

@@ -158,8 +158,7 @@ func (w *Worker) work(handling, reporting context.Context, task Task) error {
 		// The handler may have stopped halfway, and the engine may still hold the lock and take its result.
 		return errors.New("its handler was told that the lock is lost")
 	case err == nil:
-		// keepLock never tells a handler of a saga's interruption, so the result stands for finished work.
-		err = report("complete", fields{"result": result, "stopSeen": false})
+		err = report("complete", fields{"result": result})
 	case errors.As(err, &code):
 		err = report("bpmn-error", fields{"errorCode": code})
 	default:

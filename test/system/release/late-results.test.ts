@@ -10,15 +10,13 @@ import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
 for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
-  it('asks a person about the doubtful result of a call of 0.4.0', async (t) => {
+  it('undoes the late result of a call of 0.4.0', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
       target,
     );
     t.after(() => replicas.stop());
     const old = await replicas.startOld(keysEnv('a'));
-    const run = await Saga.begin(old, [{ id: 'both', parallel: [[saga(pay())], [{ call: '$beside' }]] }], {
-      edition: null,
-    });
+    const run = await Saga.begin(old, [{ id: 'both', parallel: [[saga(pay())], [{ call: '$beside' }]] }]);
     const [task, beside] = [await run.take('pay'), await run.take('beside')];
     await run.interrupt();
 
@@ -26,13 +24,10 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     assert.equal((await run.complete(task, { id: 'late' }, { stopSeen: true })).status, 200);
 
     await run.complete(beside);
-    assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
-
-    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
-    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], []]);
+    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['late'], []]);
   });
 
-  it('takes an overdue report of a call of 0.5.0, and closes its incident', async (t) => {
+  it('takes an overdue report of a call of 0.5.0, and closes the incident of that release', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
       target,
     );
@@ -44,8 +39,9 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     await old.process.kill('SIGTERM');
 
     await replicas.sql('UPDATE timer SET due_at = now()');
-    run.engine = await replicas.startNew(keysEnv('a'));
+    run.engine = await replicas.startOld(keysEnv('a'));
     await eventually(async () => (await run.incidents(run.id)).includes('CORE.REPORT_OVERDUE'));
+    run.engine = await replicas.upgradeFrom(run.engine, keysEnv('a'));
 
     await run.complete(task, { id: 'late' });
     assert.deepEqual(await run.undoAll(), ['late']);

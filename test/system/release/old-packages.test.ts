@@ -45,7 +45,7 @@ if (hasRelease('0.8.0'))
   for (const target of postgresqlOnly())
     describe('the packages of release 0.8.0', () => {
       const root = mkdtempSync(join(tmpdir(), 'sutra-old-packages-'));
-      const watching = { SUTRA_DEPLOYMENTS_DIR: join(root, 'watched') };
+      const watching = { SUTRA_DEPLOYMENTS_DIR: join(root, 'watched'), SUTRA_COMPAT_CAMUNDA8: 'true' };
       const named = shop('named', 'edition: 3\n', '');
       const ids = {};
       let site, engine, dryRun, service;
@@ -63,6 +63,10 @@ if (hasRelease('0.8.0'))
         clientOf('').request('POST', `/admin/deployments${query}`, {
           files: Object.entries(files).map(([path, text]) => ({ path, text })),
         });
+      const publish = async (messageId) => {
+        const message = { name: 'paid', correlationKey: 'O-"1" ä', timeToLive: 600_000, messageId };
+        return (await clientOf('').request('POST', '/v2/messages/publication', message)).status;
+      };
       /** Answers the open quote, and returns what is then charged. */
       const charged = async (name) => {
         await clientOf(name).work(() => ({ discount: 20 }));
@@ -94,6 +98,7 @@ if (hasRelease('0.8.0'))
         for (const name of ['named', 'watched']) await clientOf(name).start();
         await clientOf('secret').start({ card: '4111111111111111' });
         assert.equal((await site.sql('SELECT FROM instance_term')).length, 1);
+        assert.equal(await publish('m-1'), 200);
         dryRun = await sutra(['db', 'migrate', '--dry-run'], site.store.env);
         engine = await site.upgradeFrom(engine, watching);
       });
@@ -166,6 +171,10 @@ if (hasRelease('0.8.0'))
           204,
         ]);
         assert.equal(new Set(requests).size, requests.length);
+      });
+
+      it('a buffered message of Camunda 8 is still known by its id', async () => {
+        assert.deepEqual([await publish('m-1'), await publish('m-2')], [409, 200]);
       });
 
       it('the index has forgotten a value that is computed from a secret', async () => {

@@ -2,7 +2,10 @@
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageFile } from '../../../../definitions/data/package-file.ts';
 import { buildDocument } from '../../../../definitions/notations/flows/build/document.ts';
-import { ANY_NAMES, checkTexts } from '../../../../definitions/notations/flows/checks/forgotten-expressions.ts';
+import {
+  ANY_NAMES,
+  checkTexts,
+} from '../../../../definitions/notations/flows/checks/forgotten-expressions.ts';
 import { writeBpmn } from '../../../../definitions/notations/flows/convert/write-bpmn.ts';
 import { readFlow } from '../../../../definitions/notations/flows/read/read-flow.ts';
 import { withEquals } from '../../../../definitions/package/editing/add-equals.ts';

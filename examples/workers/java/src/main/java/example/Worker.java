@@ -181,8 +181,7 @@ public final class Worker {
   private void reportEnd(Task task, FutureTask<Object> result) throws IOException, InterruptedException {
     try {
       JsonNode value = Engine.JSON.valueToTree(result.get());
-      // keepLock never tells a handler of a saga's interruption, so the result stands for finished work.
-      report(task, "complete", Map.of("result", value, "stopSeen", false));
+      report(task, "complete", Map.of("result", value));
     } catch (ExecutionException e) {
       if (e.getCause() instanceof BpmnError error) {
         report(task, "bpmn-error", Map.of("errorCode", error.getMessage()));
