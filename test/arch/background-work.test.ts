@@ -59,6 +59,7 @@ it('a loop is in engine/scheduler, unless it is the relay or serves only the com
       'channels/pull/streams/directory.ts',
       'channels/pull/streams/lock-watch.ts',
       'engine/deployments/folder-watch.ts',
+      'engine/deployments/hold/watch.ts',
       'engine/deployments/registry.ts',
       'engine/intake/held/buffered-requests.ts',
       'engine/intake/held/instance-watch.ts',
