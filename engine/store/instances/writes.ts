@@ -274,7 +274,13 @@ export const WRITE_LATER_TURNS = writeStatement('write_later_turns', 'many', LAT
 /** These statements serve a batch of one usual turn, with exactly one row in each clause. */
 export const WRITE_START = writeStatement('write_start', 'one', [NEW_INSTANCES, HISTORY]);
 export const WRITE_KEYED_START = writeStatement('write_keyed_start', 'one', FIRST);
-export const WRITE_COMPLETION = writeStatement('write_completion', 'one', LATER);
+/** A worker's completion needs no row in `receipt`, because its attempt serves as one. */
+export const WRITE_COMPLETION = writeStatement('write_completion', 'one', [
+  CHANGED_INSTANCES,
+  INBOX,
+  SETTLED_TASKS,
+  HISTORY,
+]);
 export const WRITE_TURN = writeStatement('write_turn', 'one', [CHANGED_INSTANCES, HISTORY]);
 export const WRITE_KEYED_TURN = writeStatement('write_keyed_turn', 'one', [
   CHANGED_INSTANCES,

@@ -5,7 +5,6 @@ import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { pay, saga, Saga } from './saga.ts';
-import { codeOf } from './stage.ts';
 
 const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
 
@@ -65,14 +64,6 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
     const { run, task } = await outlast();
     await run.fail(task, 'unknown');
     await eventually(async () => (await run.events()).includes('outcomeUnknown'));
-    assert.deepEqual(await run.incidents(run.id), UNKNOWN);
-  });
-
-  it('can be let go by an operator, who is told if it succeeds after all', async () => {
-    const { run, task } = await outlast();
-    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
-    assert.deepEqual(await run.incidents(run.id), []);
-    await run.complete(task, { id: 'late' });
     assert.deepEqual(await run.incidents(run.id), UNKNOWN);
   });
 

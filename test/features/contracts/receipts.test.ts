@@ -39,15 +39,13 @@ for (const target of testDatabases()) {
       }
     });
 
-    it('stores no second row for a completed attempt, and no completion id that follows from the attempt', async () => {
+    it('stores no second row for a completed attempt', async () => {
       const stage = await deploy({ a: SAFE, b: null }, [BOTH]);
       const id = await stage.start();
       for (const task of [await stage.take(), await stage.take('b')])
         await stage.complete(task, {}, { completionId: `${task.id}-1` });
       const rows = stage.engine.engine.database.knex('receipt').where({ instance_id: id });
-      assert.deepEqual(await rows.select('channel', 'completion_id'), [
-        { channel: stage.channel('b'), completion_id: '' },
-      ]);
+      assert.deepEqual(await rows.select('channel', 'completion_id'), []);
     });
 
     const reports = {
@@ -97,9 +95,9 @@ for (const target of testDatabases()) {
       const failed = await stage.fail({ id });
       const second = await stage.take();
       assert.deepEqual((await stage.fail({ id })).body, failed.body);
-      assert.equal(second.effect, undefined);
+      assert.equal(second.effect, 'unknown');
       const { body } = await stage.complete(second);
-      assert.deepEqual([body.outcome, body.receipt], ['ACCEPTED', undefined]);
+      assert.deepEqual([body.outcome, body.receipt.generation], ['ACCEPTED', 2]);
     });
 
     it('records one ignored receipt for a sibling that a failed branch has revoked', async () => {

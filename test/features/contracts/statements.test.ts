@@ -46,7 +46,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(names.splice(0), [
         ...['insert_task', 'fetch_and_lock', 'extend_lock', 'read_tasks', 'end_attempts'],
         ...['fetch_and_lock', 'read_tasks', 'end_attempts', 'fetch_and_lock'],
-        ...[...read, 'write_completion'],
+        ...[...read, 'write_completion', 'insert_attempts'],
         ...[...read, 'read_tasks', 'find_receipts'],
       ]);
       await stage.start();
@@ -56,6 +56,7 @@ for (const target of testDatabases()) {
         'fetch_and_lock',
         'confirm_call',
         'write_completion',
+        'insert_attempts',
       ]);
     });
 

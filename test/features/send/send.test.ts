@@ -72,15 +72,13 @@ for (const target of postgresqlOnly()) {
       const engine = await startEngine();
       await engine.deploy(turnstile());
       await app.query(`SELECT sutra_send('order', '{"amount": 0.10000000000000000001}', 'order-€1')`);
-      await send(app, 'order', { amount: 2 }, 'order-€1');
+      await app.query(`SELECT sutra_send('order', '{"amount": 0.10000000000000000001}', 'order-€1')`);
       await taken(url);
-      const again = await new Client({ baseUrl: engine.url }).send(
-        '/gate/order',
-        {},
-        { idempotencyKey: 'order-€1' },
-      );
-      assert.equal(again.duplicate, true);
-      const shown = await fetch(`${engine.url}/sutra/instances/${again.instanceId}`);
+      const refused = await new Client({ baseUrl: engine.url })
+        .send('/gate/order', {}, { idempotencyKey: 'order-€1' })
+        .catch((error) => error);
+      assert.equal(refused.code, 'SUTRA.INBOUND.KEY_REUSED');
+      const shown = await fetch(`${engine.url}/sutra/instances/${refused.attributes.instanceId}`);
       assert.match(await shown.text(), /"amount":0\.10000000000000000001/);
       assert.equal(await count(url, 'instance'), 1);
     });
@@ -148,7 +146,7 @@ for (const target of postgresqlOnly()) {
     it('makes a dead letter of a refused message, which can be replayed, and holds one that has no room there', async () => {
       const engine = await startEngine({ SUTRA_DEAD_LETTER_MAX_COUNT: '1' });
       const ids = [];
-      for (const n of [1, 2]) ids.push((await send(app, 'order', { n }, 'same')).rows[0].id);
+      for (const _try of [1, 2]) ids.push((await send(app, 'order', {}, 'same')).rows[0].id);
       await eventually(() => engine.log.lines.some((line) => /send.held.*max-count/.test(line)));
       const summary = ({ id, kind, tenant, code }) => [id, kind, tenant, code];
       assert.deepEqual((await letters(engine)).map(summary), [
@@ -172,7 +170,7 @@ for (const target of postgresqlOnly()) {
       await taken(url);
       const again = await client.enqueue(
         'mail',
-        {},
+        { n: 0 },
         { idempotencyKey: 'k0', tenant: 'test', module: 'gate' },
       );
       assert.equal(again.duplicate, true);

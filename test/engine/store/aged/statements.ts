@@ -254,7 +254,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_watched_keys: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
-  write_completion: { ...turn, 16: `'new'`, 22: '2', 24: `'completed'`, 30: '2' },
+  write_completion: { ...turn, 16: `'new'`, 22: '2' },
   write_keyed_turn: { ...turn, 16: `'new'`, 21: '2' },
   write_later_turns: { ...turns(1), ...all(13, 19, NONE), ...all(21, 31, NONE) },
   write_turn: { ...turn, 14: '2' },
