@@ -123,8 +123,7 @@ for (const target of testDatabases()) {
         if (earlier !== undefined) return earlier === verb ? 'REPEATED' : 'COMPLETION_CONFLICT';
         if (task.state === 'completed')
           return verb === 'complete' && isHolder && token === null ? 'DUPLICATE' : 'NOT_FOUND';
-        if (task.state === 'withdrawn')
-          return isReport && token !== null && token === task.token ? 'IGNORED' : 'WITHDRAWN';
+        if (task.state === 'withdrawn') return 'WITHDRAWN';
         if (task.state === 'terminal') return 'TERMINAL';
         if (task.state === 'free') return 'LOCK_LOST';
         if (!isHolder) return 'LOCK_HELD';
@@ -140,13 +139,11 @@ for (const target of testDatabases()) {
           ...bodies[verb],
         });
         const said = answer.status === 200 ? 'OK' : answer.body.code.split('.').at(-1);
-        const isTaken = ['REPEATED', 'DUPLICATE', 'IGNORED'].includes(wanted);
+        const isTaken = wanted === 'REPEATED' || wanted === 'DUPLICATE';
         assert.equal(said, isTaken ? 'OK' : wanted, `${verb} of ${JSON.stringify(task)}`);
         if (wanted === 'DUPLICATE') assert.equal(answer.body.outcome, 'DUPLICATE');
-        if (wanted === 'IGNORED') assert.equal(answer.body.receipt.status, 'ignored');
-        else if (wanted !== 'OK') return;
+        if (wanted !== 'OK') return;
         if (verb === 'complete' || verb === 'failure') reports.set(task.token, verb);
-        if (wanted === 'IGNORED') return;
         if (verb === 'failure') {
           task.retries -= 1;
           task.state = task.retries === 0 ? 'terminal' : 'free';
@@ -177,8 +174,6 @@ for (const target of testDatabases()) {
           const { status } = await engine.call('DELETE', `/admin/external-tasks/${id}`);
           const isGone = task.state === 'completed';
           assert.equal(status, isGone ? 404 : task.state === 'withdrawn' ? 409 : 200);
-          // Only a lock that the withdrawal has revoked may still report.
-          if (task.state === 'free' || task.state === 'terminal') task.token = null;
           if (!isGone) task.state = 'withdrawn';
         } else {
           await tell(step, id, task);

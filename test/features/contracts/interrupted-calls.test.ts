@@ -166,9 +166,9 @@ for (const target of testDatabases()) {
       assert.deepEqual(await run.undoAll(), ['loser']);
     });
 
-    for (const [name, step, isCancelled, answer] of [
-      ['the instance has ended', pay(), true, WITHDRAWN],
-      ['the call has no undo steps', pay({ compensate: undefined }), false, IGNORED],
+    for (const [name, step, isCancelled] of [
+      ['the instance has ended', pay(), true],
+      ['the call has no undo steps', pay({ compensate: undefined }), false],
     ] as const) {
       it(`notes a dropped result once if ${name}`, async () => {
         const run = await begin([saga(step)]);
@@ -178,7 +178,7 @@ for (const target of testDatabases()) {
         assert.equal(await run.status(run.id), isCancelled ? 'terminated' : 'completed');
         assert.deepEqual(
           [codeOf(await run.complete(task)), codeOf(await run.complete(task))],
-          [answer, answer],
+          [IGNORED, IGNORED],
         );
         assert.deepEqual(
           (await run.events()).filter((event) => event !== 'reportAwaited'),
@@ -340,7 +340,7 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('does not undo again what a cancelled handler may have undone, unless it returns a result', async (t) => {
+    it('asks about a cancelled handler that has seen the stop and returns no result, and undoes the others', async (t) => {
       const run = await begin([
         saga({
           ...LOOP,
@@ -368,8 +368,12 @@ for (const target of testDatabases()) {
       await worker.start();
       await eventually(() => worker.health().inFlight === 3);
       await run.interrupt();
+      const asked = await eventually(async () =>
+        (await engine.instance(run.id)).interruptedCalls.find(({ state }) => state === 'incident'),
+      );
+      assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+      await run.resolve(asked, { action: 'let-go' });
       assert.deepEqual([(await run.undoAll()).toSorted(), await run.incidents(run.id)], [['b', 'c'], []]);
-      assert.ok((await run.events()).includes('undoSkipped'));
       assert.deepEqual(
         lines
           .join()
