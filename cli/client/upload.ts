@@ -18,8 +18,8 @@ export function acceptOption(): Option {
   return new Option(
     '--accept <code>',
     'deploy despite the findings with this code; may be repeated',
-  ).argParser((code: string, earlier: readonly string[] = []) => {
-    if (isAcceptable(code)) return [...earlier, code];
+  ).argParser((code: string, earlier: readonly string[] | undefined) => {
+    if (isAcceptable(code)) return [...(earlier ?? []), code];
     throw new InvalidArgumentError(`It must be one of ${ACCEPTABLE_CODES.join(', ')}.`);
   });
 }

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pay, saga, Saga } from '../../features/contracts/saga.ts';
-import { codeOf } from '../../features/contracts/stage.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
