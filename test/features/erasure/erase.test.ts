@@ -107,6 +107,7 @@ for (const target of testDatabases()) {
             'ended_user_task',
             'history_end',
             'outbox',
+            'receipt',
             'run',
             'run_step',
             'set_aside',
@@ -163,13 +164,8 @@ for (const target of testDatabases()) {
               'SUTRA.EXTERNAL_TASK.WITHDRAWN',
             );
         }
-        for (const repeat of [jane.order, jane.early]) {
-          const { status, headers, body } = await repeat();
-          assert.ok(
-            status < 300 && (body.duplicate || headers.get('sutra-duplicate') === 'true'),
-            JSON.stringify([...headers, body]),
-          );
-        }
+        for (const repeat of [jane.order, jane.early])
+          assert.equal((await repeat()).body.code, 'SUTRA.INBOUND.CONTENT_NOT_COMPARED');
         assert.deepEqual(await tablesWith(engine, JANE), []);
         assert.deepEqual(await tablesWith(engine, ...jane.ids), [
           'audit_entry',

@@ -114,7 +114,7 @@ for (const target of testDatabases()) {
       }
       await ok(engine, 'POST', '/sutra/signals/wake?tenant=acme', {});
       assert.equal((await engine.ended(rewritten)).status, 'completed');
-      assert.ok((await order()).status < 300);
+      assert.equal((await order()).body.code, 'SUTRA.INBOUND.CONTENT_NOT_COMPARED');
       assert.equal((await rows(engine, 'instance')).length, 2);
 
       await ok(engine, 'POST', `/admin/instances/${lost}/erase`, {});

@@ -142,7 +142,7 @@ for (const target of testDatabases()) {
         ])
       ).stdout;
     // That search also finds hashes of whole payloads. They go with their instance, as the last line checks.
-    const hashes = ['instance_value.id', 'receipt.body_hash'];
+    const hashes = ['instance_value.id', 'task_attempt.body_hash'];
     const left = (await columnsWithCanary(engine.engine.database)).filter(
       (column) => !hashes.includes(column),
     );

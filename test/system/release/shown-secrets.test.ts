@@ -66,8 +66,8 @@ if (hasRelease('0.8.0'))
       const [open] = (await old.get(list)).body.userTasks;
       const titles = [list, `${list}&completed=true`, `/sutra/user-tasks/${open.id}`];
       const tasks = `/sutra/external-tasks?instanceId=${id}`;
-      const ended = [`/sutra/instances/${id}/attempts`, `/sutra/instances/${id}/history`];
-      for (const path of [...titles, tasks, ...ended]) assert.match(await read(old, [path]), SECRETS, path);
+      const ended = `/sutra/instances/${id}/history`;
+      for (const path of [...titles, tasks, ended]) assert.match(await read(old, [path]), SECRETS, path);
 
       const engine = await replicas.upgradeFrom(old);
       assert.doesNotMatch(await read(engine, titles), SECRETS);
@@ -78,5 +78,5 @@ if (hasRelease('0.8.0'))
       const { stdout } = await sutra(['db', 'status'], replicas.store.env);
       assert.deepEqual(stdout.match(/(?<=withhold-old-texts )\w+/g), ['acme']);
       assert.equal((await engine.post('/admin/tenants/acme/withhold-old-texts', {})).status, 200);
-      assert.doesNotMatch(await read(engine, ended), SECRETS);
+      assert.doesNotMatch(await read(engine, [ended]), SECRETS);
     });
