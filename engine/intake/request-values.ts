@@ -258,10 +258,11 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const { values, ordinary, names } = sender;
   const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
   if (source === undefined) return [];
-  const held = ordinary.secretsAmong(values.collected());
   const whole = new SensitiveValues({ findsKeys: true });
   whole.collect([body, outside], names, source);
   const texts = whole.collected();
+  // The snapshot lists a secret that has gone only as a word, but whoever got it may quote it in any way.
+  const held = [...ordinary.secretsAmong(values.collected()), ...values.foundIn(textOfValues(texts))];
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) {

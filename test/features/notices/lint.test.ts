@@ -33,7 +33,7 @@ describe('the channel of on-incident', () => {
       const errors = compile(channel).findings.filter(({ severity }) => severity === 'error');
       assert.deepEqual(
         errors.map((error) => [error.code, error.place.file, error.place.line]),
-        [[`SUTRA.PACKAGE.${code}`, 'package.yaml', 3]],
+        [[`SUTRA.PACKAGE.${code}`, 'package.yaml', 2]],
       );
       assert.match(errors[0].message, reason);
     });

@@ -103,7 +103,7 @@ describe('a secret that comes and goes within one turn', () => {
 
   test('stays hidden in what the turn cuts from its quotation', async () => {
     const steps = () => [clear, { set: { short: '=substring(note, 1, 13)' } }];
-    await assertHidden((await completed(6, steps, given)).id);
+    await assertHidden((await completed(steps, given)).id);
   });
 
   for (const [when, pause] of [
@@ -139,7 +139,7 @@ describe('a secret that comes and goes within one turn', () => {
       },
       { set: { short: '=substring(notes[1], 1, 13)' } },
     ];
-    const module = await deployed(6, steps);
+    const module = await deployed(steps);
     const id = await readers.start(module, { city: 'Lisbon' });
     await readers.answer(module, given);
     await assertHidden(id);
@@ -147,6 +147,6 @@ describe('a secret that comes and goes within one turn', () => {
 
   test('stays hidden if it is tiny', async () => {
     const entered = { ...given, pin: 47, note: 'pin is 47' };
-    await assertHidden((await completed(6, () => [clear], entered)).id, /is 47/);
+    await assertHidden((await completed(() => [clear], entered)).id, /is 47/);
   });
 });

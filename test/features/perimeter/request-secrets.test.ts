@@ -268,20 +268,20 @@ describe('a short secret that a request has held', () => {
     test(`hides no input that an HTTP request had beside it, if its object has a field that is ${name}`, async (t) => {
       const port = await listen(
         t,
-        createServer((_, response) => response.writeHead(400).end(`${QUOTE} of ORD-0042`)),
+        createServer((_, response) => response.writeHead(400).end(`${QUOTE} of ORDER-0042`)),
       );
       const request = { method: 'POST', body: '={who: who, ref: ref}' };
       const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
       const flow = { variables, steps: [{ call: 'peer', input: { who: '=person', ref: '=order.id' } }] };
       await readers.deploy(`with-${name}`, { [`with-${name}`]: flow }, 1, { channels });
       const id = await readers.start(`with-${name}`, {
-        order: { id: 'ORD-0042' },
+        order: { id: 'ORDER-0042' },
         person: { more, ...person },
       });
       await eventually(
         async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
       );
-      await assertHidden(id, /\.pdf of ORD-0042/);
+      await assertHidden(id, /\.pdf of ORDER-0042/);
     });
   }
 

@@ -8,7 +8,7 @@ import { flowPackage } from './packages.ts';
 const CARD = 'Card-4111-1111';
 const pull = (...names) => names.map((name) => `name: ${name}, transport: pull`);
 
-const pay = `variables: { card: { sensitive: true } }
+const pay = `variables: { card: { sensitive: true }, order: { sensitive: false } }
 steps:
   - set: { copy: =card, order: '={id: "A-1", note: "for " + card, card: "123"}' }
   - { send: text, body: =upper case(card), content-type: text/plain }
