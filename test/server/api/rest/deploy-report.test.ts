@@ -272,7 +272,8 @@ for (const target of testDatabases()) {
         [],
       );
       assert.match(await dryRun(version(closed)), /"fits-0" cannot be read; the schedule "last"/);
-      assert.equal((await send(version(object({}), { version: '2' }), '?strict=true')).status, 201);
+      const { status, body } = await send(version(object({}), { version: '2' }), '?strict=true');
+      assert.equal(status, 201, JSON.stringify(body));
     });
 
     it('names a start timer whose past date would fire again', async () => {
