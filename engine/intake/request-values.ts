@@ -261,8 +261,12 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const whole = new SensitiveValues({ findsKeys: true });
   whole.collect([body, outside], names, source);
   const texts = whole.collected();
-  // The snapshot lists a secret that has gone only as a word, but whoever got it may quote it in any way.
-  const held = [...ordinary.secretsAmong(values.collected()), ...values.foundIn(textOfValues(texts))];
+  const present = ordinary.secretsAmong(values.collected());
+  const presentTexts = new Set(present.map(([text]) => text));
+  // The snapshot lists these in place of a secret that has gone, and whoever got one may quote any part of it.
+  const listed = values.foundIn(textOfValues(texts)).filter(([text]) => !presentTexts.has(text));
+  words.addListed(listed);
+  const held = [...present, ...listed];
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) {

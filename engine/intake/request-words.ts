@@ -115,6 +115,20 @@ export class RequestWords {
     );
   }
 
+  /** A listed text may have been computed from a secret, as "G-483920" is. So it does not explain its own words. */
+  addListed(texts: readonly NamedValue[]): void {
+    const { ordinary, models } = this.#sender;
+    this.#add(
+      texts,
+      () => [],
+      () => [
+        ...ordinary.neighbours(),
+        ...ordinary.constants(),
+        ...models.flatMap((model) => compositionOf(model).words),
+      ],
+    );
+  }
+
   /** Returns no texts if they are too large. Any word may then be a secret, so all that is said about the request is hidden. */
   splittable(texts: readonly NamedValue[]): readonly NamedValue[] {
     if (texts.reduce((sum, [text]) => sum + text.length, 0) <= MAX_SPLIT_CHARACTERS) return texts;

@@ -78,7 +78,7 @@ describe('a sensitive value', () => {
   it('is taken out of copies, and the rest of the variables is shown', async () => {
     const { variables, hiddenVariables } = await engine.instance(instanceId);
     assert.deepEqual(variables, {
-      order: { id: 'A-1', note: { withheld: 'card' }, card: { withheld: 'card' } },
+      order: { id: 'A-1', note: { withheld: 'number' }, card: { withheld: 'card' } },
     });
     assert.deepEqual(hiddenVariables.sort(), ['businessKey', 'card', 'copy', 'echo']);
     assert.equal(

@@ -15,11 +15,7 @@ function packageOf(tenant, edition) {
   const ask = { 'user-task': 'Ask', title: CUT, description: CUT };
   const flow = {
     variables: { card: { sensitive: true }, pin: { sensitive: true } },
-    steps: [
-      { ...call, id: 'ended' },
-      { ...ask, id: 'done' },
-      { parallel: [[call], [ask]] },
-    ],
+    steps: [{ ...call, id: 'ended' }, { ...ask, id: 'done' }, { parallel: [[call], [ask]] }],
   };
   return {
     'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: pay, version: '1' }`,

@@ -272,6 +272,7 @@ for (const target of testDatabases()) {
         [],
       );
       assert.match(await dryRun(version(closed)), /"fits-0" cannot be read; the schedule "last"/);
+      await database.run({ name: 'remove', text: `DELETE FROM schedule WHERE name = 'fits-0'` }, []);
       const { status, body } = await send(version(object({}), { version: '2' }), '?strict=true');
       assert.equal(status, 201, JSON.stringify(body));
     });
