@@ -70,7 +70,7 @@ export const packageFields = {
   dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.'),
   'strict-conditions': optional(
     flag,
-    'Whether a condition that gives null raises an incident, instead of counting as false. Default: true.',
+    'Whether a condition that gives null raises an incident, instead of counting as false. Default: true, and in the file of another engine that engine’s rule.',
   ),
   'stable-keys': optional(
     flag,

@@ -1,16 +1,19 @@
-/** Edits the stored BPMN files that today's rules refuse, so that they mean what they meant. */
+/** Edits the stored BPMN files that today's rules would refuse or read otherwise, so that they mean what they meant. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { LineIndex } from '../../../definitions/data/xml/line-index.ts';
+import { readXml } from '../../../definitions/data/xml/read-xml.ts';
 import { BPMN_NAMESPACE } from '../../../definitions/notations/bpmn/namespaces.ts';
 import { encodeLike } from '../../../definitions/package/editing/encode-like.ts';
 import { withOwnDialect } from '../../../definitions/package/editing/keep-dialect.ts';
 import {
+  childrenNamed,
   elementsIn,
   readWritten,
   withReplacements,
   type Replacement,
   type WrittenElement,
 } from '../../../definitions/package/editing/written-xml.ts';
+import { declaresQ, isMadeForCamunda7 } from '../../../definitions/vendors/made-for.ts';
 import type { StoredPackage } from './stored-package.ts';
 
 /** Below edition 5, the `q:` namespace turned off the rules of the engine whose marks a file has. */
@@ -20,6 +23,31 @@ export async function stateDialects(stored: StoredPackage): Promise<void> {
   for (const { path, content } of stored.files)
     if (errors.some(({ code, place }) => code === 'SUTRA.DIALECT.UNSTATED' && place.file === path))
       stored.write(path, withOwnDialect(content));
+}
+
+/** Below edition 3, a script without a language was FEEL in a file of Camunda 7 too. There it would now be JUEL, and so a text. */
+export function nameScriptLanguages(stored: StoredPackage): void {
+  if (stored.edition >= 3) return;
+  for (const file of stored.files.filter(({ path }) => /^bpmn\/.*\.bpmn$/.test(path))) {
+    const { document } = readXml(file);
+    if (document === null || !isMadeForCamunda7(document.root, declaresQ(document.root))) continue;
+    const { text, root } = readWritten(file.content);
+    const additions = elementsIn(root)
+      .filter(lacksLanguage)
+      .map(({ element: { offset, name } }) => offset + `<${name}`.length)
+      .map((at) => ({ from: at, to: at, text: ' scriptFormat="feel"' }));
+    if (additions.length > 0)
+      stored.write(file.path, encodeLike(file.content, withReplacements(text, additions)));
+  }
+}
+
+function lacksLanguage(written: WrittenElement): boolean {
+  const { localName, attributes } = written.element;
+  return (
+    localName === 'scriptTask' &&
+    childrenNamed(written, 'script').length > 0 &&
+    !attributes.some((each) => each.localName === 'scriptFormat' || each.localName === 'resource')
+  );
 }
 
 /** Release 0.1.0 left out the settings of other engines that it could not execute. */

@@ -12,7 +12,7 @@ import type { PackageFile } from '../../../definitions/data/package-file.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { addEquals, writeFlowsAsBpmn } from './flows/rewrite-flows.ts';
-import { removeIgnoredSettings, stateDialects } from './rewrite-bpmn.ts';
+import { nameScriptLanguages, removeIgnoredSettings, stateDialects } from './rewrite-bpmn.ts';
 import { rewriteRows } from './rewrite-rows.ts';
 import {
   keepWaitingForResponses,
@@ -29,6 +29,7 @@ const REWRITES: readonly ((stored: StoredPackage) => Promise<void> | void)[] = [
   addEquals,
   writeFlowsAsBpmn,
   stateDialects,
+  nameScriptLanguages,
   removeIgnoredSettings,
   removeSearchForSecrets,
   keepWaitingForResponses,

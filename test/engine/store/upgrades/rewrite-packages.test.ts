@@ -99,6 +99,17 @@ test('the settings that release 0.1.0 left out are taken out', async () => {
   assert.equal((await rewrite(files, { format: 2 })).stored.isRewritten, false);
 });
 
+test('a script of Camunda 7 without a language stays FEEL below edition 3', async () => {
+  const script = (format) =>
+    bpmn(
+      CAMUNDA,
+      `<scriptTask${format} id="task" camunda:resultVariable="a"><script>1 + 1</script></scriptTask>`,
+    );
+  const { texts, errors } = await rewrite(script(''), { format: 2 });
+  assert.deepEqual([texts['bpmn/p.bpmn'], errors], [script(' scriptFormat="feel"')['bpmn/p.bpmn'], []]);
+  assert.equal((await rewrite(script(''), { format: 3 })).stored.isRewritten, false);
+});
+
 test('files that were not read below edition 3 are left out', async () => {
   const files = { ...SAME_IN_ALL, 'datastores.yaml': 'notes', 'schemas/a/a.xsd': '<broken' };
   const { places, errors } = await rewrite(files, { format: 2 });
