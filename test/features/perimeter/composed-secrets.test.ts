@@ -122,7 +122,8 @@ describe('an earlier value of a secret', () => {
   const appendedScan = { set: { note: '=note + " " + scan' } };
   const WHOLE = '"lastError":"[withheld]"';
   for (const [name, { steps, expected = SHOWN, variables }] of Object.entries({
-    'small-send': { steps: [sendWithScan('small-send')] },
+    // One expression makes the whole body of a send, so any of its texts may have a short secret in it.
+    'large-send': { steps: [sendWithScan('large-send')], expected: WHOLE },
     'known-secret': { steps: [withScan('known-secret')], variables: { scan: secret } },
     'large-text': { steps: [appendedScan, call('large-text', '=note')], expected: WHOLE },
   }))

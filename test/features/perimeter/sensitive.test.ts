@@ -18,6 +18,7 @@ steps:
     input: { pan: '=substring(card, 6)', orderId: =order.id }
     headers: { x-card: =card }
     alias: { byCard: =card }
+    merge: true
   - { flow: inner, input: { number: =card } }`;
 
 describe('a sensitive value', () => {
