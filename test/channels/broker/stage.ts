@@ -14,7 +14,8 @@ const RELAY = `<dataObject id="got" name="got"/>
     <dataOutputAssociation id="keep"><targetRef>got</targetRef><assignment><from>header</from><to>got</to></assignment></dataOutputAssociation>
     <messageEventDefinition id="message"/></startEvent>
   <sendTask id="send"><extensionElements><q:send channel="out" body="={payload: payload, got: got}">
-    <q:header name="x-colour" value="=payload.colour"/><q:header name="file-name" value="=payload.name"/>
+    <q:header name="x-colour" value="=if payload instance of context then payload.colour else null"/>
+    <q:header name="file-name" value="=if payload instance of context then payload.name else null"/>
   </q:send></extensionElements></sendTask><endEvent id="end"/>${flows('start -> send', 'send -> end')}`;
 
 /** @param steps of a flow that takes the place of the relay */
