@@ -6,6 +6,7 @@ import { changesSecretIn } from '../../../definitions/package/sensitive-names.ts
 import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
+import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../engine/core/state/snapshot.ts';
@@ -81,12 +82,10 @@ export async function readTask(
   }
   const { description, excludedUsers } = wait.task ?? {};
   const values = sensitiveValuesOf(snapshot, processOf);
-  const masked = (text: string): string =>
-    changesSecretIn(process, node, 'description') ? WITHHELD_TEXT : values.redact(text);
   return {
     businessKey: whole.summary.businessKey,
     place: { model, process, node },
-    description: description === undefined ? (node.details?.description ?? null) : masked(description),
+    description: shownDescription({ process, node }, description, values),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
     form:
       inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
@@ -97,6 +96,15 @@ export async function readTask(
     snapshot,
     loopVariables: loopVariablesOf(process, around, tokens),
   };
+}
+
+function shownDescription(
+  { process, node }: Pick<TaskPlace, 'process' | 'node'>,
+  computed: string | undefined,
+  values: SensitiveValues,
+): string | null {
+  if (computed === undefined) return node.details?.description ?? null;
+  return changesSecretIn(process, node, 'description') ? WITHHELD_TEXT : values.redact(computed);
 }
 
 /** The view lists a variable without its name if that is a secret itself. */
