@@ -7,6 +7,7 @@
  *   completion leaves its task where it is.
  */
 import type { EngineError } from '../../base/engine-error.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import { isHold } from '../deployments/hold/holds.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { rekeyedNote } from '../store/buffer/messages.ts';
@@ -83,7 +84,9 @@ export class Triage {
     if (task === undefined || outcomeOf(turn.settles)?.kind !== 'completed') return null;
     // A job's result is no message, and its key is unique only within its run.
     if (task.terms.isStep === true) return null;
-    return { tenant: task.tenant, module: task.module, channel: task.channel, dedupKey: task.idempotencyKey };
+    // A message with the key that the worker has seen is a repeat of the result.
+    const dedupKey = publicKeyOf(task.idempotencyKey);
+    return { tenant: task.tenant, module: task.module, channel: task.channel, dedupKey };
   }
 
   ready(): ReadyTurn[] {

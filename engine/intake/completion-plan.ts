@@ -76,7 +76,7 @@ export function planCompletion(
     const route = deployments.route(task.tenant, task.module, task.channel);
     const starts = route === undefined ? [] : startsOf(route, message);
     if (route === undefined || (starts.length === 0 && !route.hasMessageWaits)) return NO_TARGETS;
-    const replyTo = { channel: task.channel, dedupKey: task.idempotencyKey };
+    const replyTo = { channel: task.channel, dedupKey: publicKeyOf(task.idempotencyKey) };
     const { targets, isBroadcast } = planMessage(
       route,
       starts,

@@ -7,12 +7,14 @@
  * K3 A stored digest names what it has left out, and a repeat is digested in the same way, whatever has been deployed since.
  * K4 A request that may differ in such a value is refused, unless it is another try of the same submission.
  * K5 A key that a release before 0.9.0 has stored without a digest takes any request for a repeat, as that release did.
+ * K6 A worker's result is recorded under its task's key, without a digest. A message with that key is a repeat of the result.
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { HiddenFields } from '../deployments/hidden-inputs.ts';
 import { CLEARED_DIGEST, UNHASHED } from '../store/instances/inbox.ts';
+import { instanceOfKey } from './implicit-key.ts';
 import { hashValue } from './value-hash.ts';
 
 export interface KeyedValue {
@@ -114,7 +116,7 @@ export function compareContent(
     // A client that has made up a key for one call gives that key as its submission's id.
     const isSame =
       submissionId !== undefined && (submissionId === key || first === CLEARED_DIGEST + submissionId);
-    return isSame || content.isEventId === true ? null : NOT_RECORDED;
+    return isSame || content.isEventId === true || instanceOfKey(key) !== null ? null : NOT_RECORDED;
   }
   const {
     omitted = [],

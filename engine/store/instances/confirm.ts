@@ -13,7 +13,7 @@ import type { Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import type { TaskRecord } from '../tasks/settle.ts';
-import { INBOX_KEYS, type InboxKey } from './inbox.ts';
+import { INBOX_KEYS, publicKeyIn, type InboxKey } from './inbox.ts';
 import type { LockedInstance } from './instances.ts';
 import { guard } from './writes.ts';
 
@@ -66,7 +66,7 @@ WHERE task.holds AND CASE WHEN known.turn IS NULL THEN true ELSE
   AND NOT EXISTS (
     SELECT FROM inbox
     WHERE inbox.tenant = task.tenant AND inbox.module = task.module
-      AND inbox.channel = task.channel AND inbox.dedup_key = task.idempotency_key
+      AND inbox.channel = task.channel AND inbox.dedup_key = ${publicKeyIn('task')}
     OFFSET 0
   )
 END`;

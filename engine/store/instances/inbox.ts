@@ -64,6 +64,10 @@ export function openDigest(cipher: PayloadCipher, row: StoredDigest): string | n
   }
 }
 
+/** Builds SQL for the key under which the task's result is recorded. It is what `publicKeyOf` gives for the task of an instance. */
+export const publicKeyIn = (task: string): string => `CASE WHEN strpos(${task}.idempotency_key, '~') = 0 THEN ${task}.idempotency_key
+      ELSE split_part(${task}.idempotency_key, ':', 1) || ':' || split_part(${task}.idempotency_key, '~', 2) END`;
+
 /** Uses `inbox_pkey` and `external_task_pkey`. It always returns a row, so that the turn learns the database's time. */
 export const FIND_INBOX_ROWS = {
   name: 'find_inbox_rows',
@@ -77,7 +81,7 @@ LEFT JOIN (
     SELECT given.tenant, given.module, given.channel, given.dedup_key
     FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS given (tenant, module, channel, dedup_key)
     UNION ALL
-    SELECT t.tenant, t.module, t.channel, t.idempotency_key
+    SELECT t.tenant, t.module, t.channel, ${publicKeyIn('t')}
     FROM external_task AS t
     WHERE t.id = ANY($5::uuid[])
   ) AS k
