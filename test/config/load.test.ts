@@ -65,7 +65,7 @@ describe('settings from their sources', () => {
         idleInTransactionMs: 10_000,
       },
       dataDir: join(cwd, '.sutra/data'),
-      deployments: { dir: null, pollIntervalMs: 2_000 },
+      deployments: { accepted: [], dir: null, pollIntervalMs: 2_000 },
       externalTask: {
         defaultLockDurationMs: 30_000,
         enforcesCeilings: false,

@@ -11,7 +11,6 @@ const channel = (name, more, path = name) =>
   `name: ${name}, transport: http, bind: 'POST /${path}', ack-mode: on-persist, ${more}`;
 const order = `steps:
   - { start: orders, variable: order }
-  - set: { seen: =header }
   - { wait: paid, alias: { id: '="A"' } }`;
 
 async function start(t) {
@@ -68,20 +67,18 @@ describe("a channel's auth", () => {
 
   it('holds on the path of a draining version that had none, and never becomes data', async (t) => {
     const engine = await start(t);
-    await engine.deploy(flowPackage([channel('orders', '', 'old'), channel('paid', '')], { order }));
+    const flows = {
+      order: "steps: [{ start: orders, alias: { headers: '=string(header)' } }, { wait: paid }]",
+    };
+    await engine.deploy(flowPackage([channel('orders', '', 'old'), channel('paid', '')], flows));
     assert.equal((await engine.post('/old', {})).status, 202);
-    await engine.deploy(
-      flowPackage(
-        [channel('orders', AUTH), channel('paid', '')],
-        { order: order.replace('"A"', '"B"') },
-        'shop',
-        '2',
-      ),
-    );
+    await engine.deploy(flowPackage([channel('orders', AUTH), channel('paid', '')], flows, 'shop', '2'));
     assert.equal((await engine.post('/old', {})).status, 401);
-    const { instanceId } = (await engine.post('/old', {}, { 'sutra-channel-authorization': 'Bearer token' }))
-      .body;
-    assert.doesNotMatch(JSON.stringify((await engine.instance(instanceId)).variables.seen), /token/);
+    const headers = { 'sutra-channel-authorization': 'Bearer token', 'x-note': 'kept' };
+    const { instanceId } = (await engine.post('/old', {}, headers)).body;
+    const shown = JSON.stringify(await engine.instance(instanceId));
+    assert.match(shown, /kept/);
+    assert.doesNotMatch(shown, /Bearer/);
   });
 
   it('holds for a publication that was buffered before the channel was deployed', async (t) => {

@@ -61,7 +61,7 @@ for (const target of testDatabases()) {
         external_task.body external_task.headers external_task.last_error external_task.last_error_details
         external_task.progress history.entries inbox.reply incident.message instance.failure_message instance.reply
         instance.snapshot instance_part.data instance_value.data instance_value.id outbox.body outbox.headers
-        receipt.body_hash signal_delivery.payload`.split(/\s+/),
+        signal_delivery.payload task_attempt.body_hash task_attempt.error`.split(/\s+/),
       );
       assert.deepEqual(await canary.views(await restart('k1')), views);
 

@@ -58,7 +58,7 @@ const declared = '<q:variables><q:variable name="card" sensitive="true"/></q:var
 
 /** In a model of Camunda 8, the names of signals and messages can be expressions. */
 const NAMED = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0"
-  xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="names" targetNamespace="urn:test">
+  xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" q:dialect="camunda8" id="names" targetNamespace="urn:test">
   <signal id="out" name="=card"/><signal id="in" name="=upper case(card)"/><message id="note" name="=card"><extensionElements><zeebe:subscription correlationKey="=businessKey"/></extensionElements></message>
   <process id="named" isExecutable="true"><extensionElements>${declared}</extensionElements>
     <startEvent id="start"/><intermediateThrowEvent id="lost"><signalEventDefinition signalRef="out"/></intermediateThrowEvent>

@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
 import fc from 'fast-check';
 import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
+import { longKeysOf } from '../../../../server/api/camunda/v8/short-keys.ts';
 import { routeTable } from '../../../../server/api/route-table.ts';
 import { guardScope } from '../../../../server/api/scope-guard.ts';
 import { testDatabases } from '../../../support/database.ts';
@@ -163,7 +164,11 @@ for (const target of testDatabases()) {
       }
       for (const path of ['process-instances', 'variables']) {
         const { items } = (await caller.post(`/v2/${path}/search`, {})).body;
-        assert.deepEqual(new Set(items.map((row) => row.processInstanceKey)), new Set(own.map(keyOf)), path);
+        const keys = await longKeysOf(
+          database,
+          items.map((row) => row.processInstanceKey),
+        );
+        assert.deepEqual(new Set(keys), new Set(own.map(keyOf)), path);
       }
       assert.equal((await caller.post('/v2/incidents/search', {})).body.page.totalItems, stuck.length);
     }
@@ -201,7 +206,11 @@ for (const target of testDatabases()) {
         };
         const { status, body } = await caller.post('/v2/jobs/activation', request);
         if (status !== 200) return status;
-        return idsOf(all.tasks.filter(({ id }) => body.jobs.some(({ jobKey }) => jobKey === keyOf(id))));
+        const keys = await longKeysOf(
+          database,
+          body.jobs.map(({ jobKey }) => jobKey),
+        );
+        return idsOf(all.tasks.filter(({ id }) => keys.includes(keyOf(id))));
       },
     };
 
