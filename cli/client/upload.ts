@@ -17,7 +17,7 @@ export interface UploadOptions {
 export function acceptOption(): Option {
   return new Option(
     '--accept <code>',
-    'deploy despite the findings with this code; may be repeated',
+    'go on despite the findings with this code; may be repeated',
   ).argParser((code: string, earlier: readonly string[] | undefined) => {
     if (isAcceptable(code)) return [...(earlier ?? []), code];
     throw new InvalidArgumentError(`It must be one of ${ACCEPTABLE_CODES.join(', ')}.`);
@@ -43,9 +43,15 @@ export function upload(
 }
 
 /** Replaces the files that a deployment runs. */
-export function uploadRepair(client: EngineClient, id: string, files: readonly PackageFile[]): Promise<Row> {
+export function uploadRepair(
+  client: EngineClient,
+  id: string,
+  files: readonly PackageFile[],
+  { accept }: UploadOptions,
+): Promise<Row> {
+  const query = accept === undefined ? '' : `?accept=${accept.join(',')}`;
   return client.post(
-    `/admin/deployments/${encodeURIComponent(id)}/repair`,
+    `/admin/deployments/${encodeURIComponent(id)}/repair${query}`,
     { files: encoded(files) },
     TIMEOUT_MS,
   );

@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
-import { uploadRepair } from '../client/upload.ts';
+import { acceptOption, uploadRepair, type UploadOptions } from '../client/upload.ts';
 import { note, operateCommand, runAndShow, type OperateOptions } from './command.ts';
 
 const ID_HELP = 'its id, as an incident or sutra deployment list shows it';
@@ -54,11 +54,12 @@ function repairCommand(): Command {
     .description('Replace the files that a deployment runs. Its instances go on with them, also held ones.')
     .argument('<deployment>', ID_HELP)
     .argument('<folder>', 'the folder with all its files')
-    .action((id: string, folder: string, options: OperateOptions) =>
+    .addOption(acceptOption())
+    .action((id: string, folder: string, options: OperateOptions & UploadOptions) =>
       runAndShow(
         options,
         async (client) => {
-          const answer = await send(client, id, folder);
+          const answer = await send(client, id, folder, options);
           if (answer['heldCount'] !== 0)
             note(`warning: held instances: ${shown(answer, 'heldCount')}; see sutra incident list`);
           return answer;
@@ -68,14 +69,14 @@ function repairCommand(): Command {
     );
 }
 
-async function send(client: EngineClient, id: string, folder: string): Promise<Row> {
+async function send(client: EngineClient, id: string, folder: string, options: UploadOptions): Promise<Row> {
   const { readPackageFolder } = await import('../../definitions/package/folder.ts');
   const { formatFindings } = await import('../../definitions/package/report/format.ts');
   const noteFindings = (findings: unknown): void => {
     if (Array.isArray(findings) && findings.length > 0) note(formatFindings(findings as readonly Finding[]));
   };
   try {
-    const answer = await uploadRepair(client, id, await readPackageFolder(folder));
+    const answer = await uploadRepair(client, id, await readPackageFolder(folder), options);
     noteFindings(answer['warnings']);
     return answer;
   } catch (error) {

@@ -1,21 +1,49 @@
 /** Refuses a change that may be meant, until whoever deploys it says so. */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { MEANING_CHANGED } from '../../base/operate/acceptable.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { textsInFlows } from '../../definitions/package/flow-texts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import { readLatestRewrites } from '../store/rewrites.ts';
+import { readLatestRewrites, type Rewrite } from '../store/rewrites.ts';
 
-/** Finds the places to check if a new package follows one that an upgrade has rewritten. Their lines are those of that one. */
+/** Finds the places to check if a new package follows one that an upgrade has rewritten. */
 export async function changedMeanings(
   runner: StatementRunner,
-  { identity }: PackageModel,
+  { identity, files }: PackageModel,
 ): Promise<readonly Finding[]> {
   const latest = await readLatestRewrites(runner, identity.tenant, identity.module);
-  return (latest?.rewrites ?? []).map((rewrite) => ({
-    code: MEANING_CHANGED,
-    severity: 'error',
-    ...rewrite,
-  }));
+  return findingsOf(latest?.rewrites ?? [], files);
+}
+
+/** Finds the places to check if a repair changes a file in which an upgrade has kept a meaning, or brings its original back. */
+export function undoneRewrites(
+  rewrites: readonly Rewrite[],
+  running: readonly PackageFile[],
+  files: readonly PackageFile[],
+): readonly Finding[] {
+  const contents = new Map(running.map(({ path, content }) => [path, content]));
+  const changed = files.filter(({ path, content }) => {
+    const before = contents.get(path);
+    return before === undefined || Buffer.compare(before, content) !== 0;
+  });
+  const paths = new Set(changed.map(({ path }) => path));
+  return findingsOf(
+    rewrites.filter(({ place }) => paths.has(place.file ?? '')),
+    changed,
+  );
+}
+
+/** The lines are those of the files that were deployed. */
+function findingsOf(rewrites: readonly Rewrite[], files: readonly PackageFile[]): readonly Finding[] {
+  if (rewrites.length === 0) return [];
+  const texts = textsInFlows(files);
+  return rewrites
+    .filter(({ text }) => text === undefined || texts.has(text))
+    .map(({ message, place }): Finding => ({ code: MEANING_CHANGED, severity: 'error', message, place }))
+    .sort(
+      ({ place: one }, { place: other }) =>
+        (one.file ?? '').localeCompare(other.file ?? '') || (one.line ?? 0) - (other.line ?? 0),
+    );
 }
 
 /** Returns the findings as warnings. @throws EngineError SUTRA.DEPLOYMENT.NOT_ACCEPTED unless all their codes are accepted */
@@ -26,7 +54,7 @@ export function requireAccepted(found: readonly Finding[], accepted: readonly st
   const places = findings.length === 1 ? 'one place' : `${findings.length} places`;
   throw new EngineError(
     'SUTRA.DEPLOYMENT.NOT_ACCEPTED',
-    `The package may behave differently from the running version in ${places}. Check the findings, then deploy with --accept ${codes.join(' --accept ')}. For a watched folder, set sutra.deployments.accept.`,
+    `The package may behave differently from the running version in ${places}. Check the findings, then repeat the command with --accept ${codes.join(' --accept ')}. For a watched folder, set sutra.deployments.accept.`,
     { attributes: { findings, codes } },
   );
 }

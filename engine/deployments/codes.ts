@@ -63,7 +63,7 @@ export const deploymentCodes = {
     retry: 'after-change',
     meaning: 'The package makes a change that may be meant, and the deployment does not accept its code.',
     remedy:
-      'Nothing was deployed. Check each finding, then deploy with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
+      'Nothing was changed. Check each finding, then repeat the command with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
   },
   'SUTRA.DEPLOYMENT.MEANING_CHANGED': {
     httpStatus: 409,

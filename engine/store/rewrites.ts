@@ -4,7 +4,10 @@ import type { Statement } from './driver/database.ts';
 import { returningFirst } from './driver/returning.ts';
 
 /** The message says what is different today, and which edit keeps the meaning. */
-export type Rewrite = Pick<Finding, 'message' | 'place'>;
+export interface Rewrite extends Pick<Finding, 'message' | 'place'> {
+  /** This value was an expression. It needs a check only in files that have it as a text. */
+  readonly text?: string;
+}
 
 /** Scans the table, which has only one row for each deployment. The version that became active last has the latest time. */
 export const READ_LATEST_REWRITES: Statement = {

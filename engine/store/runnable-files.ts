@@ -2,6 +2,7 @@
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { LOCK_MODULE, type NewDeployment } from './deployments.ts';
 import { returningFirst, returningNothing, returningOne } from './driver/returning.ts';
+import type { Rewrite } from './rewrites.ts';
 
 /** Uses the primary key. */
 export const READ_REVISION = {
@@ -47,13 +48,14 @@ export interface RepairTarget {
   readonly searchable: readonly string[] | null;
   /** Any release may have written it. */
   readonly summary: string | null;
+  readonly rewrites: readonly Rewrite[] | null;
 }
 
 /** Uses the primary key. */
 export const READ_REPAIR_TARGET = {
   name: 'read_repair_target',
   text: `
-SELECT tenant, module, version, state, revision, searchable, summary
+SELECT tenant, module, version, state, revision, searchable, summary, rewrites
 FROM deployment
 WHERE id = $1::text`,
 };

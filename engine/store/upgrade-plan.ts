@@ -67,21 +67,18 @@ export async function planUpgrade(database: Database, status: MigrationStatus): 
   if (pending.length === 0) return { changes: [], steps: [], estimatedMs: 0, indexMs: 0 };
   const duration = await estimateDuration(database, pending);
   if (applied.length === 0) return { changes: ['The tables are created.'], steps: [], ...duration };
-  const startedAt = performance.now();
   const forPackages = pending.some(({ rewritesPackages }) => rewritesPackages)
-    ? await (await import('./upgrades/rewrite-packages.ts')).stepsForPackages(database)
-    : [];
-  // The upgrade rewrites the packages as this has just done.
-  const rewriteMs = Math.ceil(performance.now() - startedAt);
+    ? await (await import('./upgrades/rewrite-packages.ts')).planRewrites(database)
+    : { steps: [], ms: 0 };
   return {
     changes: pending.flatMap(({ change }) => change ?? []),
     steps: [
       ...(database.kind === 'postgresql' ? await stepsOnServer(database, status) : []),
       ...pending.flatMap(({ step }) => step ?? []),
-      ...forPackages,
+      ...forPackages.steps,
     ],
     ...duration,
-    estimatedMs: duration.estimatedMs + rewriteMs,
+    estimatedMs: duration.estimatedMs + forPackages.ms,
   };
 }
 

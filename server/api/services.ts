@@ -85,7 +85,12 @@ export interface Services {
       | 'holds'
     > & {
       revisionCount(): number;
-      repair(deploymentId: string, files: readonly PackageFile[], scope: Scope): Promise<Repaired>;
+      repair(
+        deploymentId: string,
+        files: readonly PackageFile[],
+        scope: Scope,
+        accepted: readonly string[],
+      ): Promise<Repaired>;
     };
   readonly relay: Pick<Relay, 'wake'>;
   readonly deadLetters: Pick<DeadLetters, 'replay' | 'discard'>;

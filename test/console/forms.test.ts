@@ -163,12 +163,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     }
 
     it('lets a late success go from the list of incidents, after its instance has ended', async () => {
-      const run = await Saga.begin(engine, [
-        { ...saga(pay()), 'on-error': { steps: [{ end: 'early' }] } },
-        { compensate: 'all' },
-      ]);
+      const run = await Saga.begin(engine, [saga(pay())]);
       const task = await run.take('pay');
       await run.interrupt();
+      await engine.post(`/sutra/instances/${run.id}/cancel`, {});
       await run.complete(task);
       await tab.go(`instances/${run.id}`);
       await tab.see('its undo steps can no longer run');

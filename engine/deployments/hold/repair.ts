@@ -4,6 +4,7 @@
  * P1 A repair changes nothing unless the files compile and pass the checks of a deployment.
  * P2 It never shows a variable that the deployment hides.
  * P3 It changes nothing that was settled when the deployment was activated or its instances were stored.
+ * P4 It undoes nothing that an upgrade has rewritten, unless that is accepted.
  */
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
@@ -22,6 +23,7 @@ import { followActivation } from '../../store/notices.ts';
 import { readRepairTarget, replaceRunnableFiles, type RepairTarget } from '../../store/runnable-files.ts';
 import { readStartTimers } from '../../store/triggers/start-timers.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import { requireAccepted, undoneRewrites } from '../acceptance.ts';
 import { missingSecrets } from '../check-access.ts';
 import { recordContracts } from '../contract-versions.ts';
 import { prepareStores } from '../declared-stores.ts';
@@ -50,6 +52,7 @@ export interface Repaired {
 
 /** What is known of the files that the deployment has run so far. Its processes may lack nodes if it does not compile. */
 interface Present {
+  readonly files: readonly PackageFile[];
   readonly model: PackageModel | null;
   readonly processes: PackageDraft['processes'];
   readonly errorKeys: ReadonlySet<string>;
@@ -61,6 +64,7 @@ export async function repairDeployment(
   deploymentId: string,
   files: readonly PackageFile[],
   scope: Scope,
+  accepted: readonly string[],
 ): Promise<Repaired> {
   const { database, registry, deployer, access } = options;
   const target = await readRepairTarget(database, deploymentId);
@@ -77,6 +81,7 @@ export async function repairDeployment(
     (target.state === 'active' ? await startChange(database, present.model, model) : null);
   if (reason !== null) throw refusal(deploymentId, reason);
   await deployer.checkRunnable(model, scope, target.state !== 'retired');
+  const undone = requireAccepted(undoneRewrites(target.rewrites ?? [], present.files, model.files), accepted);
   const stored = {
     ...model.identity,
     id: deploymentId,
@@ -102,7 +107,7 @@ export async function repairDeployment(
     deploymentId,
     revision,
     heldCount: count,
-    warnings: [...missingSecrets(model, access), ...warnings],
+    warnings: [...missingSecrets(model, access), ...warnings, ...undone],
   };
 }
 
@@ -113,7 +118,12 @@ async function readPresent({ database, registry }: RepairOptions, deploymentId: 
   const { findings } = await runInSlices(
     packageSteps(files, { storedId: deploymentId, onDraft: (draft) => ({ processes } = draft) }),
   );
-  return { model, processes: model?.processes ?? processes, errorKeys: new Set(findings.map(errorKey)) };
+  return {
+    files,
+    model,
+    processes: model?.processes ?? processes,
+    errorKeys: new Set(findings.map(errorKey)),
+  };
 }
 
 /**

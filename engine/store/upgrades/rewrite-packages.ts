@@ -107,10 +107,15 @@ export async function rewritePackages(transaction: Connection, log: Log): Promis
   await rewriteRows(transaction);
 }
 
-/** Says what a person must do about the live packages, and changes nothing. */
-export async function stepsForPackages(connection: Connection): Promise<readonly string[]> {
+/** Says what a person must do about the live packages, and how long their rewriting takes. It changes nothing. */
+export async function planRewrites(
+  connection: Connection,
+): Promise<{ readonly steps: readonly string[]; readonly ms: number }> {
   const steps: string[] = [];
+  const startedAt = performance.now();
+  let ms = 0;
   for await (const [{ id, label, state }, stored] of rewrittenPackages(connection)) {
+    ms = Math.ceil(performance.now() - startedAt);
     if (state === 'retired') continue;
     const [error] = (await stored.compile()).errors;
     if (error !== undefined)
@@ -118,10 +123,10 @@ export async function stepsForPackages(connection: Connection): Promise<readonly
         `Repair ${id} (${label}) after the upgrade. Its instances are held until then. ${placed(error)}`,
       );
     if (state === 'active')
-      for (const rewrite of stored.rewrites)
+      for (const rewrite of stored.rewrites.filter(({ text }) => text === undefined))
         steps.push(`Before you deploy a change to ${label}, check ${placed(rewrite)}`);
   }
-  return steps;
+  return { steps, ms };
 }
 
 function placed({

@@ -4,10 +4,12 @@
  */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
+import { ACCEPTABLE_CODES } from '../../../base/operate/acceptable.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { readPackageArchive } from '../../../definitions/package/archive.ts';
 import { packageLimits } from '../../../definitions/package/layout.ts';
 import { mediaTypeOf } from '../http/json-body.ts';
+import * as q from './query-parameters.ts';
 import { base64, list, object, orNull, refuse, text } from './request-fields.ts';
 import { jsonBody, type RestBody } from './rest-route.ts';
 
@@ -15,6 +17,11 @@ export interface UploadedPackage {
   readonly files: readonly PackageFile[];
   readonly folderName: string | null;
 }
+
+export const acceptQuery = q.choices(
+  ACCEPTABLE_CODES,
+  'Findings with these codes, separated by commas, do not refuse the package.',
+);
 
 const ZIP_TYPES: ReadonlySet<string | null> = new Set(['application/zip', 'application/x-zip-compressed']);
 /** The longest package folder name. It is a guess that fits three labels of 64 characters and their separators. */

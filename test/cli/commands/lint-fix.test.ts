@@ -39,7 +39,7 @@ test('a package is fixed in the encodings and with the line ends of its files', 
 
   const fixed = await sutra(['lint', '--fix', folder, join(folder, 'flows/plain.yaml')]);
   assert.doesNotMatch(fixed.stdout, /EQUALS_MISSING/);
-  assert.equal(fixed.stderr.match(/added =/g).length, 18);
+  assert.equal(fixed.stderr.match(/added = in .*=/g).length, 18);
   for (const [name, save] of Object.entries(SAVED))
     assert.deepEqual(await readFile(join(folder, 'flows', name)), save(FLOW.replaceAll('▮', '=')), name);
 });

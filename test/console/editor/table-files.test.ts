@@ -186,7 +186,7 @@ it('tries values exactly, and says why there is no result', () => {
     result: '"PDNG"',
     problem: null,
   });
-  assert.deepEqual(tried(APPROVAL, {}), { inputs, rules: [], result: 'null', problem: null });
+  assert.match(tried(APPROVAL, {}).problem, /has no result: <= 10000 is null/);
   assert.match(tried(APPROVAL, { total: '1,5' }).problem, /total is not a number/);
   assert.match(tried(APPROVAL, { total: 'true' }).problem, /total.*number/);
   assert.match(tried(APPROVAL.replace('"PDNG"', 'PDNG'), { total: '1' }).problem, /errors first/);

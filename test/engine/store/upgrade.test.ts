@@ -126,7 +126,9 @@ for (const target of postgresqlOnly())
 
     it('passes the fence of a split, which stays', async () => {
       await goBackTo(last);
-      for (const { definition } of FENCE_TRIGGERS) await other.query(definition);
+      const tables = (await rows('SELECT tablename FROM pg_tables')).map(({ tablename }) => tablename);
+      for (const { table, definition } of FENCE_TRIGGERS)
+        if (tables.includes(table)) await other.query(definition);
       await other.query(`INSERT INTO split (id, moving, paths, timeline, state)
         VALUES (gen_random_uuid(), '{acme}', '{}', current_timeline(), 'fenced')`);
       await migrate(database);

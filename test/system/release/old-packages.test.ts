@@ -41,6 +41,15 @@ const RACE = `steps:
 const SECRET = `variables: { card: { sensitive: true } }
 steps: [{ set: { copy: =card } }, { call: secret, output: done }]`;
 
+/** Today's flow has no variable `discount`, so lint takes that name for a text. */
+const unmarked = (equals) =>
+  packageOf(
+    'unmarked',
+    `inputs: {}
+steps: [{ call: unmarked, input: { discount: ${equals}discount } }]`,
+    'edition: 6\n',
+  );
+
 if (hasRelease('0.8.0'))
   for (const target of postgresqlOnly())
     describe('the packages of release 0.8.0', () => {
@@ -95,6 +104,7 @@ if (hasRelease('0.8.0'))
         for (const [name, files] of Object.entries({ named, later, secret, race: packageOf('race', RACE) }))
           ids[name] = await clientOf(name).deploy(files);
         await clientOf('plain').deploy(shop('plain', 'edition: 6\n', '=', ', merge: true'));
+        await clientOf('unmarked').deploy(unmarked(''));
         for (const name of ['named', 'watched']) await clientOf(name).start();
         await clientOf('secret').start({ card: '4111111111111111' });
         assert.equal((await site.sql('SELECT FROM instance_term')).length, 1);
@@ -127,6 +137,27 @@ if (hasRelease('0.8.0'))
           );
         }
         assert.equal(await chargedAnew('named'), 80);
+      });
+
+      it("a repair takes the files that run, and refuses the author's own until that is accepted", async () => {
+        const command = (...words) => sutra(['deployment', ...words, '--url', engine.url]);
+        const downloaded = join(root, 'downloaded');
+        await command('download', ids.named, downloaded);
+        assert.equal((await command('repair', ids.named, downloaded)).code, 0);
+        const own = save('own', shop('named'));
+        const refused = await command('repair', ids.named, own);
+        assert.notEqual(refused.code, 0);
+        assert.match(refused.stderr, /flows\/named\.yaml[^]*add merge: true/);
+        assert.equal(await chargedAnew('named'), 80);
+        assert.equal((await command('repair', ids.named, own, '--accept', CODE)).code, 0);
+        assert.equal(await chargedAnew('named'), 100);
+        assert.equal((await command('repair', ids.named, downloaded)).code, 0);
+      });
+
+      it('a value that was computed does not become a text in silence', async () => {
+        const { body } = await deploy({ ...unmarked(''), 'README.md': 'edited' });
+        assert.match(body.attributes.findings[0].message, /"discount" is now a text/);
+        assert.equal((await deploy(unmarked('='))).status, 201);
       });
 
       it('an edited package is refused once, with the places to check', async () => {

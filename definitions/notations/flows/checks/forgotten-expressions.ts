@@ -18,7 +18,7 @@ export interface FlowNames {
 }
 
 /** The names of a flow of which nothing is known. */
-export const ANY_NAMES: FlowNames = { has: () => false, isOpen: true };
+const ANY_NAMES: FlowNames = { has: () => false, isOpen: true };
 
 /** Prose has none of these. */
 const CODE: ReadonlySet<Expression['kind']> = new Set([
@@ -36,6 +36,9 @@ const CONSTANTS: ReadonlySet<Expression['kind']> = new Set(['number', 'boolean',
 /** Matches a date, or a word such as `eu-west-1` or `text/csv`, which FEEL would read as arithmetic. */
 const COMPOUND = /^[\p{L}\p{N}_.]+(?:[-/][\p{L}\p{N}_.]+)+$/u;
 
+/** Matches a name before a property, an operator or the end of a placeholder. It finds an expression that has a slip too. */
+const NAME_IN_CODE = /(?<![\p{L}\p{N}_.@/?&=-])[\p{L}_][\p{L}\p{N}_]*(?=\.\p{L}|\}| *[*<>=+] |\s*[!=]=)/gu;
+
 /** The place of a finding is that of the missing `=`. */
 export function checkTexts({ texts = [], steps }: Flow, names: FlowNames): readonly Finding[] {
   // The outputs of a `flow` step read the variables of the called flow, which may be in another package.
@@ -48,19 +51,24 @@ export function checkTexts({ texts = [], steps }: Flow, names: FlowNames): reado
 }
 
 function reasonToDoubt(text: string, { has, isOpen }: FlowNames): string | null {
-  if (!isFeel(text)) return null;
+  const used = Array.from(text.matchAll(NAME_IN_CODE), ([name]) => name).find(has);
+  if (!isFeel(text)) return used === undefined ? null : `the flow has the variable ${shown(used)}`;
   const { tree, names } = compileExpression(text);
   if (CONSTANTS.has(tree.kind)) return null;
+  const known = names.find(has);
   const isCompound = COMPOUND.test(text);
-  if (hasCode(tree) || (names.length === 0 && !isCompound)) return 'it reads like FEEL';
-  const known = isCompound && !names.every(has) ? undefined : names.find(has);
-  if (known !== undefined) return `the flow has the variable ${shown(known)}`;
+  if (hasCode(tree, isCompound) || (names.length === 0 && !isCompound)) return 'it reads like FEEL';
+  if (known !== undefined && (!isCompound || isOpen || names.every(has)))
+    return `the flow has the variable ${shown(known)}`;
   const mayBeGiven = isOpen && !isCompound && names.every(isVariableName);
   return mayBeGiven ? `the flow may be given a variable ${shown(names[0] ?? text)}` : null;
 }
 
-function hasCode(node: Expression): boolean {
-  return CODE.has(node.kind) || childExpressions(node).some(hasCode);
+function hasCode(node: Expression, isCompound: boolean): boolean {
+  const children = childExpressions(node);
+  const isFormula =
+    node.kind === 'arithmetic' && !isCompound && children.some(({ kind }) => kind === 'number');
+  return CODE.has(node.kind) || isFormula || children.some((child) => hasCode(child, isCompound));
 }
 
 function refusalOf(written: Written, reason: string): Finding {

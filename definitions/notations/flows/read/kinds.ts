@@ -169,7 +169,7 @@ export const expression: Kind<Written> = {
     }
     if (value.scalarKind === 'number' && !FEEL_NUMBER.test(written.text)) {
       return value.invalid(
-        `${value.what} is ${shown(written.text)}, which is no number of FEEL; write it in decimal digits`,
+        `${value.what} is ${shown(written.text)}, which is no number of FEEL; write it in decimal digits, or a text in quotes`,
       );
     }
     return checkExpression(value, written) ? written : null;

@@ -6,7 +6,7 @@ import { isOpen } from '../../../../definitions/notations/flows/read/reach.ts';
 import type { Rewrite } from '../../rewrites.ts';
 
 const MERGE =
-  'This step has no output, so the properties of its result no longer become variables. To keep them, add merge: true.';
+  'This step has no output, so the properties of its result no longer become variables. If a later step reads one, add merge: true.';
 const FOR_EACH =
   'Each iteration of this loop now has its own variables. If another iteration or a later step reads one, declare it with shared: true under variables.';
 const REPEAT = `This repeat now throws an error at its at-most. To go on instead, put it into a try with on-error: { code: ${AT_MOST}, steps: [] }.`;

@@ -2,7 +2,7 @@
 import { readDeploymentFiles } from '../../../../engine/store/deployments.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
-import { packageBody, packageOf } from '../package-upload.ts';
+import { acceptQuery, packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams } from '../path-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { requireDeployment } from '../routes/deployments.ts';
@@ -37,11 +37,13 @@ export const deploymentFileRoutes: readonly RestRoute[] = [
     summary:
       'Replaces the files that a deployment runs, under the same id. Its held instances go on if they fit.',
     params: deploymentParams,
+    query: { accept: acceptQuery },
     body: packageBody,
     answers: { 200: jsonDoc('Every replica now loads these files.', 'RepairDeploymentAnswer') },
     codes: [
       'SUTRA.DEPLOYMENT.NOT_FOUND',
       'SUTRA.DEPLOYMENT.REPAIR_REFUSED',
+      'SUTRA.DEPLOYMENT.NOT_ACCEPTED',
       'SUTRA.DEPLOYMENT.INVALID',
       'SUTRA.DEPLOYMENT.BIND_CONFLICT',
       'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
@@ -49,7 +51,8 @@ export const deploymentFileRoutes: readonly RestRoute[] = [
     handle: async (call, { deployments }) => {
       const { files } = packageOf(call.body, null);
       call.releaseBody();
-      return jsonAnswer(200, { ...(await deployments.repair(call.params.id, files, call.scope)) });
+      const repaired = await deployments.repair(call.params.id, files, call.scope, call.query.accept ?? []);
+      return jsonAnswer(200, { ...repaired });
     },
   }),
 ];

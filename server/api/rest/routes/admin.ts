@@ -1,5 +1,4 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
-import { ACCEPTABLE_CODES } from '../../../../base/operate/acceptable.ts';
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -14,7 +13,7 @@ import {
   refuse,
 } from '../delivery-refusals.ts';
 import { retryDelivery, retryRoute } from '../instance-retry.ts';
-import { packageBody, packageOf } from '../package-upload.ts';
+import { acceptQuery, packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { renewDeliveryRoute } from '../renew-delivery.ts';
@@ -43,10 +42,7 @@ const deployRoute = defineRoute({
     strict: q.flag(
       'Refuses a package that conflicts with a running version, or whose secrets this replica lacks.',
     ),
-    accept: q.choices(
-      ACCEPTABLE_CODES,
-      'Findings with these codes, separated by commas, do not refuse the package.',
-    ),
+    accept: acceptQuery,
   },
   body: packageBody,
   answers: {

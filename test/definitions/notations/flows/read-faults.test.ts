@@ -223,10 +223,22 @@ table(
     ],
     [
       '- set: { a: ▮0x1F, b: ▮.inf, c: ▮+5, d: ▮.nan }',
-      ['FLOWS.VALUE_INVALID', 'a of set is "0x1F", which is no number of FEEL; write it in decimal digits.'],
-      ['FLOWS.VALUE_INVALID', 'b of set is ".inf", which is no number of FEEL; write it in decimal digits.'],
-      ['FLOWS.VALUE_INVALID', 'c of set is "+5", which is no number of FEEL; write it in decimal digits.'],
-      ['FLOWS.VALUE_INVALID', 'd of set is ".nan", which is no number of FEEL; write it in decimal digits.'],
+      [
+        'FLOWS.VALUE_INVALID',
+        'a of set is "0x1F", which is no number of FEEL; write it in decimal digits, or a text in quotes.',
+      ],
+      [
+        'FLOWS.VALUE_INVALID',
+        'b of set is ".inf", which is no number of FEEL; write it in decimal digits, or a text in quotes.',
+      ],
+      [
+        'FLOWS.VALUE_INVALID',
+        'c of set is "+5", which is no number of FEEL; write it in decimal digits, or a text in quotes.',
+      ],
+      [
+        'FLOWS.VALUE_INVALID',
+        'd of set is ".nan", which is no number of FEEL; write it in decimal digits, or a text in quotes.',
+      ],
     ],
     [
       '- set:\n    a: ▮${b}\n    c: ▮"#{d}"',

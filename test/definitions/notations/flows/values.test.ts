@@ -17,6 +17,11 @@ const ALWAYS_TEXT = [
   ...['2027-10-15', '4400-100', '01067', '10115', '-5', '1.50', '12/2030', 'true', 'null', '', ' '],
   ...['eu-west-1', 'text/csv', 'order-confirmed', 'Thank you', 'a@example.com', 'https://example.com/a?b=c'],
   ...['He said "no", twice!', 'back\\slash\b\f\t', 'two\nlines\n', 'größer 😀'],
+  ...[
+    'Thanks for your order. It ships today.',
+    'https://order.example.com/?net=1&tax=2',
+    'order@example.com',
+  ],
 ];
 
 for (const text of [...ALWAYS_TEXT, 'paid', 'Paid in full', 'black and white'])
@@ -29,7 +34,16 @@ test('a flow that may be given any variable takes those texts too', () => {
 });
 
 const FORGOTTEN = [
-  ...['net', 'payload', 'net + tax', 'net-tax', 'net * rate', 'if net > 1 then 2 else 3', '60 * 60'],
+  ...[
+    'net',
+    'payload',
+    'net + tax',
+    'net-tax',
+    'net * rate',
+    'if net > 1 then 2 else 3',
+    '60 * 60',
+    'price * 0.19',
+  ],
   ...['"EUR"', '"Dear " + name', '@"2027-10-15"', 'invoice.id', 'now()', 'lines[1]', '[1, 2]', '{a: 1}'],
 ];
 
@@ -45,6 +59,36 @@ for (const text of FORGOTTEN)
     assert.deepEqual(errorsOf(flowWith(expression)), []);
     assert.deepEqual(instanceOf(flowWith(quoted)).start(GIVEN).sends[0].body, { value: text });
   });
+
+test('an expression with a slip does not pass for a text', () => {
+  const slips = [
+    ...[
+      'order.id == 5',
+      'net > 5 && tax > 1',
+      'net > 5 ? 1 : 2',
+      'order.total * 1,19',
+      'sum(order.lines.price',
+    ],
+    ...['Hello ${order.name}', 'Total: {{net}}', 'net!=='],
+  ];
+  for (const text of slips) {
+    assert.deepEqual(
+      errorsOf(flowWith(text)).map(({ code }) => code),
+      ['SUTRA.FLOWS.EQUALS_MISSING'],
+      text,
+    );
+    const quoted = flowWith(`=${JSON.stringify(text)}`);
+    assert.deepEqual(instanceOf(quoted).start(GIVEN).sends[0].body, { value: text });
+  }
+});
+
+test('a word with a hyphen is refused if the flow has one of its names and may be given the others', () => {
+  const codes = (head) => errorsOf(flowWith('net-rebate', head)).map(({ code }) => code);
+  assert.deepEqual(
+    [codes(CLOSED), codes('variables: { net: { shared: true } }\n')],
+    [[], ['SUTRA.FLOWS.EQUALS_MISSING']],
+  );
+});
 
 test('a name is refused wherever the flow has it, or may be given it', () => {
   const sent = '{ call: book, input: { value: total } }';

@@ -87,7 +87,7 @@ export const shop = (peerUrl, version = '1.0.0') =>
       'forms/check.form': JSON.stringify({
         id: 'check',
         type: 'default',
-        components: [{ type: 'textfield', key: 'copy' }],
+        components: ['copy', 'step'].map((key) => ({ type: 'textfield', key })),
       }),
       'schemas/order/default.json': JSON.stringify({
         type: 'object',

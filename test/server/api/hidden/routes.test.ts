@@ -90,7 +90,7 @@ const KEYS = [
 const NAMES = [
   [/\/queries\//, ['echo']],
   [/\/data$/, ['file', 'copy']],
-  [/./, ['card', 'copy', 'order', 'plain']],
+  [/./, ['card', 'copy', 'order', 'plain', 'step']],
 ];
 
 const card = { card: MARKER };
@@ -143,6 +143,7 @@ const REQUESTS = [
   [/^POST \/sutra\S*\/(start|conditions)$/, [{ variables: card }]],
   [/^POST \/admin\S*\/start$/, dryAndReal({ elements: ['work'], variables: card, importId: MARKER })],
   [/\/start$/, [{ variables: typed }]],
+  [/\/decisions\/\{decision\}\/evaluate$/, [{ variables: { number: '1' } }]],
   [/\/evaluation$/, [{ decisionDefinitionId: 'risk', tenantId: 'test' }]],
   [/\/signal$/, [{ name: 'alarm', variables: typed }]],
   [/\/broadcast$/, [{ signalName: 'alarm', tenantId: 'test', variables: card }]],
@@ -187,18 +188,6 @@ const DELIVERING = [
     'worker',
     '/v2/jobs/activation',
     { type: 'work', timeout: 60_000, maxJobsToActivate: 1 },
-  ],
-  [
-    'a copy is a result for the starter',
-    'operator',
-    '/engine-rest/process-definition/key/short/start',
-    { variables: typed, withVariablesInReturn: true },
-  ],
-  [
-    'a copy is a result for the starter',
-    'operator',
-    '/v2/process-instances',
-    { processDefinitionId: 'short', tenantId: 'test', variables: card, awaitCompletion: true },
   ],
 ];
 
@@ -488,6 +477,19 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     // Somebody must be able to correct these.
     for (const path of [`/admin/dead-letters/${await make.letter()}`, '/admin/buffered-messages'])
       assert.ok(hasMarker((await admin.get(path)).body), path);
+  });
+
+  it('is not in the copies that a start returns', async () => {
+    for (const [path, request] of [
+      ['/engine-rest/process-definition/key/short/start', { variables: typed, withVariablesInReturn: true }],
+      [
+        '/v2/process-instances',
+        { processDefinitionId: 'short', tenantId: 'test', variables: card, awaitCompletion: true },
+      ],
+    ]) {
+      const { status, body } = await callers.operator.post(path, request);
+      assert.deepEqual([status, 'step' in body.variables, hasMarker(body)], [200, true, false], path);
+    }
   });
 
   it('is in no log line, span or audit entry', async () => {
