@@ -48,9 +48,9 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       const asked = await eventually(async () =>
         (await scene.a.instance(run.id)).interruptedCalls.find(isAsked),
       );
-      await run.resolve(asked, { action: 'undo', result: { id: 'a' } });
-      assert.deepEqual(await run.undoAll(), ['a']);
-      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 2);
+      await run.resolve(asked, { action: 'undo', result: { id: 'c' } });
+      assert.deepEqual((await run.undoAll()).toSorted(), ['a', 'c']);
+      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
     });
 
     it('does not know the outcome of an undoable call whose result the engine refuses', async (test) => {

@@ -221,7 +221,7 @@ await worker.stop();`;
       await assert.rejects(quick.start('no/such'), { code: 'SUTRA.PROCESS.NOT_FOUND', status: 404 });
       assert.equal(fetched.mock.callCount(), 0);
       assert.equal(
-        (await client.send('/quotes', {}, { idempotencyKey: 'clé' })).instanceId,
+        (await client.send('/quotes', { count: 2, note: 'é' }, { idempotencyKey: 'clé' })).instanceId,
         first.instanceId,
       );
       assert.throws(() => new Client({ baseUrl: admin.url, transport: 'stream' }), /'fetch' or 'auto'/);

@@ -17,7 +17,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { isRepeatable, overlappingBranchesOf } from '../../../definitions/model/paths.ts';
-import type { LiveScope, LiveState, LiveToken } from '../state/live-state.ts';
+import { visitKey, type LiveScope, type LiveState, type LiveToken } from '../state/live-state.ts';
 import type { Scope, VisitCount } from '../state/snapshot.ts';
 import { PLACE_LENGTH } from './public-key.ts';
 
@@ -68,20 +68,21 @@ export function beginSeries({ scopes, parts }: LiveState, lastTurnAtMs: number |
     const uses = missingSeries(scope);
     if (uses.length === 0) continue;
     const around = scope.partId === null ? undefined : parts.get(scope.partId)?.owner.scope;
-    scope.visits = withSeries(scope, uses, (around ? seriesOf(around, 'parts') : lastTurnAtMs) ?? 0);
+    setSeries(scope, uses, (around ? seriesOf(around, 'parts') : lastTurnAtMs) ?? 0);
   }
 }
 
 function seriesOf({ visits }: LiveScope, use: SeriesUse): number | undefined {
-  return visits?.find(([path, id]) => path === SERIES_PATH && id === use)?.[2];
+  return visits?.get(visitKey(SERIES_PATH, use))?.[2];
 }
 
-function withSeries(
-  { visits }: LiveScope,
-  uses: readonly SeriesUse[],
-  series: number,
-): readonly VisitCount[] {
-  return [...(visits ?? []), ...uses.map((use): VisitCount => [SERIES_PATH, use, series])];
+function setSeries(scope: LiveScope, uses: readonly SeriesUse[], series: number): void {
+  for (const use of uses)
+    (scope.visits ??= new Map<string, VisitCount>()).set(visitKey(SERIES_PATH, use), [
+      SERIES_PATH,
+      use,
+      series,
+    ]);
 }
 
 const throwers = new WeakMap<ProcessDefinition, { readonly throws: boolean; readonly calls: boolean }>();
@@ -151,18 +152,19 @@ export function joinPaths(heir: LiveToken | null, { scope, path }: LiveToken): v
 export function withPlaces(stored: Scope, scope: LiveScope): Scope {
   const { place, tokens } = scope;
   const missing = missingSeries(scope);
-  const visits = missing.length > 0 ? withSeries(scope, missing, 0) : scope.visits;
+  setSeries(scope, missing, 0);
+  const { visits } = scope;
   const placed = place === null ? stored : { place, ...stored };
   if (visits === null) return placed;
   const paths = new Set(['', SERIES_PATH, ...[...tokens].map(({ path }) => path)]);
-  return { visits: visits.filter(([path]) => paths.has(path)), ...placed };
+  return { visits: [...visits.values()].filter(([path]) => paths.has(path)), ...placed };
 }
 
 function countVisit({ scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>): string {
-  const visits = scope.visits ?? [];
-  const earlier = visits.find(([onPath, id]) => onPath === path && id === elementId);
-  const count = (earlier?.[2] ?? 0) + 1;
-  scope.visits = [...visits.filter((each) => each !== earlier), [path, elementId, count]];
+  const visits = (scope.visits ??= new Map<string, VisitCount>());
+  const key = visitKey(path, elementId);
+  const count = (visits.get(key)?.[2] ?? 0) + 1;
+  visits.set(key, [path, elementId, count]);
   return JSON.stringify([placeScope(scope), path, elementId, count]);
 }
 

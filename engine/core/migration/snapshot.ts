@@ -56,7 +56,7 @@ function migratedScope(step: Step, pairs: ProcessPairs, deploymentId: string, st
     ...stored,
     elementId: pairOfId?.nodeId(stored.elementId) ?? stored.elementId,
     // This turn may have begun a series (K5 in keys/places.ts).
-    ...(scope.visits === null ? {} : { visits: scope.visits }),
+    ...(scope.visits === null ? {} : { visits: [...scope.visits.values()] }),
     ...(called === undefined || pair === null ? {} : { called: { ...called, deploymentId } }),
     ...(complexGateways === undefined || pair === null
       ? {}

@@ -69,7 +69,7 @@ export interface LiveScope {
   /** Only the root has this set, once the instance is cancelled with compensation (cancel.ts). */
   isCancelling: boolean;
   place: string | null;
-  visits: readonly VisitCount[] | null;
+  visits: Map<string, VisitCount> | null;
 }
 
 export interface LiveToken {
@@ -386,7 +386,9 @@ function loadScope(state: LiveState, stored: Scope, { root, graphOfCalled, write
   });
   state.scopes.set(id, scope);
   scope.place = stored.place ?? null;
-  scope.visits = stored.visits ?? null;
+  scope.visits = stored.visits
+    ? new Map(stored.visits.map((visit) => [visitKey(visit[0], visit[1]), visit]))
+    : null;
   if (stored.routes !== undefined) scope.routes = new Map(Object.entries(stored.routes));
   if (stored.complexGateways === undefined) return;
   for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways)) {
@@ -588,4 +590,9 @@ export function hasReturned({ called }: LiveScope): boolean {
 export function keepsReturnedFlow({ childScopes }: LiveToken): boolean {
   const child = childScopes?.values().next().value;
   return child !== undefined && hasReturned(child);
+}
+
+/** Returns the key of a count in a scope's `visits`. A path has no space. */
+export function visitKey(path: VisitCount[0], elementId: string): string {
+  return `${path} ${elementId}`;
 }

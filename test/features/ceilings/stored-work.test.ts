@@ -127,7 +127,7 @@ for (const target of anyDatabase()) {
       );
       for (const { body } of await submitEach('new')) assert.equal(body.code, 'SUTRA.HTTP.FIELD_INVALID');
       const isTakenBySql = async (idempotencyKey) =>
-        (await keyed.jobBySql({ idempotencyKey, ...slow })).status < 300;
+        (await keyed.jobBySql({ idempotencyKey, input: { key: idempotencyKey }, ...slow })).status < 300;
       assert.deepEqual(
         [await isTakenBySql('old'), await isTakenBySql('new'), await runs()],
         [true, false, runCount],

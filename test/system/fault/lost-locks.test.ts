@@ -71,7 +71,9 @@ function packageOf(names) {
   return {
     'package.yaml': `labels: { tenant: default, module: default, version: '1.0.0' }`,
     'channels.yaml': JSON.stringify({ channels: names.map((name) => ({ name, transport: 'pull' })) }),
-    ...Object.fromEntries(names.map((name) => [`flows/${name}.yaml`, `steps: [{ call: ${name} }]`])),
+    ...Object.fromEntries(
+      names.map((name) => [`flows/${name}.yaml`, `steps: [{ call: ${name}, merge: true }]`]),
+    ),
   };
 }
 

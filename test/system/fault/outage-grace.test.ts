@@ -31,7 +31,10 @@ function packageWith(tasks) {
     'package.yaml': `labels: { tenant: default, module: default, version: '1.0.0' }`,
     'channels.yaml': JSON.stringify({ channels }),
     ...Object.fromEntries(
-      channels.map(({ name }) => [`flows/${name}.yaml`, `steps: [{ call: ${name}, input: { key: 1 } }]`]),
+      channels.map(({ name }) => [
+        `flows/${name}.yaml`,
+        `steps: [{ call: ${name}, input: { key: 1 }, merge: true }]`,
+      ]),
     ),
   };
 }

@@ -317,6 +317,10 @@ export const SCANS: Record<string, Scan> = {
     'external_task',
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
+  keep_buffered_messages: [
+    'buffered_message',
+    'It reads the messages that expire soon, and only while a module has held instances.',
+  ],
   read_lateness: ['send_queue', 'It reads the messages from SQL that wait, only for the metrics.'],
   may_be_queued: ['send_queue', 'It searches the jobs from SQL that wait on one channel, up to 10,000.'],
   lower_outbox_policies: LOWERING,

@@ -71,12 +71,14 @@ for (const target of testDatabases()) {
     });
 
     it('is printed by the command, which says what it could not count', async () => {
-      await sql('UPDATE receipt SET instance_id = gen_random_uuid()');
+      // A task that an earlier release stored leaves a receipt, which names no tenant.
+      await sql(`INSERT INTO receipt (task_id, generation, outcome, channel, instance_id)
+        VALUES (gen_random_uuid(), 1, 'completed', 'work', gen_random_uuid())`);
       const args = ['tenant', 'list', '--url', admin.url];
       const { stdout, stderr } = await sutraOrThrow(args, { ADMIN_API_KEY: ADMIN_KEY });
       assert.match(stdout, /^TENANT +INSTANCES +TASKS +DELIVERIES +SCHEDULES +STARTED +COMPLETED +SHARE\n/);
       assert.match(stdout, /^zeta +1 +2 +0 +0 +1 +0 +\d\d%$/m);
-      assert.match(stderr, /count for no tenant, because their instances are deleted: [12]\./);
+      assert.match(stderr, /count for no tenant, because their instances are deleted: 1\./);
     });
   });
 }

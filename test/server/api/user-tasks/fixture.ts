@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 export const TASKS = '/sutra/user-tasks';
 
 /** One user task whose settings are variables. */
-export const ASK = `steps:
+export const ASK = `variables: { assignee: {}, users: {}, groups: {}, due: {}, priority: {} }
+steps:
   - id: task
     user-task: Ask
     assignee: =assignee
