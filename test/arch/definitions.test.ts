@@ -27,6 +27,8 @@ test("the flags of a flow's variable are spelled out in one table", () => {
 test('one file parses YAML, and one words the refusal of an unknown key', () => {
   assert.deepEqual(filesWith(/import \{[^}]*\b(?:Composer|parse|parseDocument)\b[^}]*\} from 'yaml'/), [
     'base/parse-yaml.ts',
+    // The upgrade edits stored files, and must write each scalar back as it stood.
+    'engine/store/upgrades/stored-package.ts',
   ]);
   assert.deepEqual(filesWith(/\} is not a key of /, /^definitions\//), [
     'definitions/notations/yaml/key-places.ts',

@@ -2,6 +2,7 @@
 import { isMap, isSeq } from 'yaml';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { STORES_FILE } from '../../../definitions/package/data-stores.ts';
 import { PACKAGE_FILE } from '../../../definitions/package/identity.ts';
 import { CHANNELS_FILE } from '../../../definitions/package/layout.ts';
@@ -58,6 +59,6 @@ function channelsThatRespondLater({ processes, channels }: PackageDraft): readon
   );
   return [...channels.values()].filter(
     ({ name, transport, connector }) =>
-      transport === 'http' && connector === undefined && names.includes(name),
+      transportKindOf(transport) === http && connector === undefined && names.includes(name),
   );
 }

@@ -218,7 +218,7 @@ describe('a former sensitive value', () => {
     });
     assert.deepEqual([again.errorMessage, again.errorDetails], ['ACCOUNT-1-X is closed', 'in ACCOUNT-1-X']);
     await engine.call('PUT', `/engine-rest/external-task/${task.id}/retries`, { retries: 0 });
-    assert.match(await readViews(id, task), /"message":"\[withheld\] is closed"/);
+    assert.match(await readViews(id, task), /"message":"\[withheld\] \[withheld\] closed"/);
   });
 
   test('is hidden in the errors of sends that outlive their run', async () => {
@@ -288,13 +288,13 @@ describe('a former sensitive value', () => {
   });
 
   test('is in no message about an input or a null condition', async () => {
-    const strict = packageOf('strict', [], { strict: TRANSFER_FLOWS.lenient });
-    strict['package.yaml'] += '\nstrict-conditions: true';
-    await engine.deploy(strict);
+    const tolerant = packageOf('tolerant', [], { tolerant: TRANSFER_FLOWS.lenient });
+    tolerant['package.yaml'] += '\nstrict-conditions: false';
+    await engine.deploy(tolerant);
     for (const [name, status] of Object.entries({
       misfit: 'failed',
-      strict: 'failed',
-      lenient: 'completed',
+      lenient: 'failed',
+      tolerant: 'completed',
     })) {
       const variables = { account: ['ACCOUNT-1-X'] };
       const { instanceId } = await post(`/sutra/processes/${name}/start`, { variables });
@@ -352,7 +352,7 @@ describe('a former sensitive value', () => {
     const own = run.mock.calls.filter(({ arguments: [, values = []] }) => values.flat().includes(task.id));
     assert.deepEqual(
       own.map(({ arguments: [{ name }] }) => name),
-      ['note_progress', 'publish_values', 'end_attempts'],
+      ['note_progress', 'publish_values', 'read_tasks', 'end_attempts'],
     );
   });
 });

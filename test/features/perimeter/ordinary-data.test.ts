@@ -64,7 +64,8 @@ describe('ordinary data', () => {
       assert.doesNotMatch(shown, /ends in/);
       // The task has got the card's year, so its own error hides that anywhere.
       assert.doesNotMatch(shown, /ORD-\[withheld\]-0042(?!: )/);
-      assert.ok(shown.includes('ORD-[withheld]-0042: [withheld] of [withheld] has not [withheld].'));
+      const prefix = name === 'looped' ? '[withheld]' : 'ORD';
+      assert.ok(shown.includes(`${prefix}-[withheld]-0042: [withheld] of [withheld] has not [withheld].`));
       const [{ id: taskId }] = (await readers.get(`/sutra/user-tasks?instanceId=${id}`)).userTasks;
       const task = await readers.get(`/sutra/user-tasks/${taskId}`);
       assert.deepEqual([task.name, task.variables.order], [`Pack Calendar 2027 of ${order.id}`, order]);

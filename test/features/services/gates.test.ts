@@ -219,7 +219,8 @@ for (const target of testDatabases()) {
       assert.equal(succeeding.length, 1);
       const { tasks } = await waiting(it);
       await engine.complete(succeeding[0], {});
-      assert.deepEqual([(await tasks).length, await state()], [4, 'open']);
+      // The task whose probe failed still waits.
+      assert.deepEqual([(await tasks).length, await state()], [3, 'open']);
     });
 
     test('an attempt that times out counts against the circuit, and resume closes it', async () => {

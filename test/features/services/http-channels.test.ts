@@ -108,7 +108,10 @@ for (const target of testDatabases()) {
       await database.knex.raw(`UPDATE outbox SET visible_at = now() WHERE module = 'narrow'`);
       await replicas[1].fetchTask('narrow-work', { asyncResponseTimeout: 'PT30S' });
       await eventually(async () => (await it.rows()).every(({ state }) => state === 'poisoned'));
-      assert.match((await it.rows())[0].lastError, /attempt 1 of at most 1 failed: its outcome was lost/);
+      assert.match(
+        (await it.rows())[0].lastError,
+        /attempt 1 of at most 1 failed, and the request may have had its effect: its outcome was lost/,
+      );
       assert.equal((await it.rows())[0].attempts, 1);
       assert.equal(it.seen('held').length, 3);
     });

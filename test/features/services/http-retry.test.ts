@@ -93,7 +93,7 @@ test('attempts repeat one delivery under one key, end in an incident, and begin 
   assert.deepEqual(secondsOf(), [0, 10, 30]);
   const [{ code, message }] = await incidentsOf(id);
   assert.equal(code, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED');
-  assert.match(message, /attempt 3 of at most 3 failed: the peer answered 500/);
+  assert.match(message, /attempt 3 of at most 3 failed, and .* effect: the peer answered 500/);
   const [delivery] = await deliveriesOf(id);
   answer = () => (seen.length < 6 ? status(503)() : Response.json({}));
   await engine.request('POST', `/admin/deliveries/${delivery.id}/requeue`);
@@ -152,10 +152,11 @@ test('a handler takes neither another failure nor an answer that cannot be read'
 });
 
 test('in a saga, an attempt without an answer leaves the outcome unknown, and plain failures leave nothing', async () => {
+  answer = status(503);
   assert.deepEqual(await incidentsOf(await run('saga', 'PT1H')), []);
   for (const unanswered of [1, 2]) {
     seen = [];
-    answer = () => (seen.length === unanswered ? Promise.reject(new Error('no answer')) : status(500)());
+    answer = () => (seen.length === unanswered ? Promise.reject(new Error('no answer')) : status(503)());
     const incidents = await incidentsOf(await run('saga', 'PT1H'));
     assert.deepEqual([incidents.map(({ kind }) => kind), seen.length], [['outcome-unknown'], 2]);
   }
@@ -190,6 +191,7 @@ test('failed requests open the circuit, and one probe closes it', async () => {
   await engine.advance('PT2M');
   assert.equal(seen.length, 5);
   answer = status(200);
-  await engine.advance('PT1H');
+  // The request whose probe failed waits beyond the next probe.
+  await engine.advance('PT3H');
   assert.deepEqual([seen.length, await incidentsOf(id), await deliveriesOf(id)], [9, [], []]);
 });

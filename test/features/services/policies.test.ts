@@ -64,9 +64,7 @@ for (const target of anyDatabase()) {
         retryPolicy,
         ...rules,
       };
-      const { warnings, ...replaced } = await it.put('mail', { expectedVersion: 1, ...CUSTOM, ...rules });
-      assert.deepEqual([replaced, warnings.length], [expected, 1]);
-      assert.match(warnings[0], /each failed probe of the circuit/);
+      assert.deepEqual(await it.put('mail', { expectedVersion: 1, ...CUSTOM, ...rules }), expected);
       assert.deepEqual((await engine.get(path)).body, expected);
       const racing = await Promise.all(
         [1, 2].map(() => engine.call('PUT', path, { expectedVersion: 2, preset: 'RELAXED' })),

@@ -116,12 +116,9 @@ for (const target of anyDatabase()) {
     it('tells of a failure and its retry in the line of the step', async () => {
       await deploy(
         'retry',
-        `  - { set: { n: '=10 / divisor' } }\n  - { choose: [{ when: =n > 1, steps: [{ call: retry, input: none }] }] }`,
-        {
-          keys: 'strict-conditions: true',
-        },
+        `  - { set: { n: =order.n } }\n  - { choose: [{ when: =n > 1, steps: [{ call: retry, input: none }] }] }`,
       );
-      const id = await start('retry', { divisor: 0 });
+      const id = await start('retry', { order: {} });
       const stuck = await linesOf(engine, id);
       await engine.post(`/sutra/instances/${id}/variables`, { variables: { n: 2 } });
       await command(id, 'retry');
@@ -131,7 +128,7 @@ for (const target of anyDatabase()) {
       assert.deepEqual((await linesOf(engine, id)).slice(2, -1), [
         'n > 1? | FAILED: SUTRA.CORE.CONDITION_NOT_BOOLEAN; run again by an operator; took “yes”',
         'an operator said setVariables',
-        'variables written from outside: n',
+        'variables written from outside: n | n = 2',
         'an operator said retry',
         'retry | completed by worker worker-1, attempt 2, after a failure: The bank is closed.',
       ]);

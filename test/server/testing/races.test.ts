@@ -57,14 +57,17 @@ describe('races in the test engine', () => {
     await assert.rejects(engine.hold(['transfer']), /names of channels/);
   });
 
-  it('raises an incident for the loser of a race that nothing undoes', async () => {
-    await engine.hold('transfer');
+  it('undoes the loser of a race, although no step compensates', async () => {
+    await engine.hold('transfer', 'reverse');
     const { instanceId } = await engine.client.start('race');
     await engine.advance('PT1H');
     await engine.held[0].run();
+    assert.deepEqual([...paid], ['a']);
+    await engine.held[0].run();
     await engine.hold();
     const { incidents } = await engine.request('GET', `/sutra/incidents?instanceId=${instanceId}`);
-    assert.deepEqual([[...paid], incidents.map(({ kind }) => kind)], [['a'], ['outcome-unknown']]);
+    assert.deepEqual([[...paid], incidents], [[], []]);
+    assert.equal((await engine.client.getInstance(instanceId)).status, 'completed');
   });
 
   it('finds no order in which the saga loses money without an incident', async () => {

@@ -28,7 +28,7 @@ function packageOf(module, files) {
 
 const shop = packageOf('shop', {
   'channels.yaml': `channels:
-  - { name: quotes, transport: http, bind: POST /quotes, auth: { kind: github, reference: 'env:HOOK' } }
+  - { name: quotes, transport: http, bind: POST /quotes, dedup-key: '=get value(header, "x-github-delivery")', auth: { kind: github, reference: 'env:HOOK' } }
   - { name: waits, transport: http, bind: POST /waits, idempotency-key-header: Idempotency-Key, auth: { kind: body-secret, reference: 'env:HOOK', field: state } }
   - { name: crm, transport: http, bind: 'https://crm.invalid/leads' }
   - { name: price, transport: pull, codec: 'urn:price', task: { retry: { attempts: 3, delay: PT1H, jitter: 0 } } }

@@ -100,7 +100,7 @@ for (const target of testDatabases()) {
 
     it('pauses itself when nearly all fail again, and goes on when it is resumed', async () => {
       await admin.deploy(shop('broken'));
-      await begin(admin, 'broken', 160);
+      await begin(admin, 'broken', 160, { way: 'none' });
       const stopped = await run({ action: 'retry', filter: { processId: 'broken' } });
       assert.deepEqual(countsOf(stopped), ['paused', 160, 0, 50]);
       assert.equal(stopped.pausedBy.code, 'SUTRA.OPERATION.MOSTLY_FAILING');

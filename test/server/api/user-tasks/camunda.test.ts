@@ -75,7 +75,7 @@ for (const target of anyDatabase()) {
       await deploy(client, { name: 'p.bpmn', xml }, { name: 'check.form', xml: JSON.stringify(form) });
       const { processInstanceKey, processDefinitionKey } = await client.createProcessInstance({
         processDefinitionId: 'p',
-        variables: { team: 'audit' },
+        variables: { team: ['audit'] },
       });
       const now = { consistency: { waitUpToMs: 0 } };
       const search = async (filter) => (await client.searchUserTasks({ filter }, now)).items;

@@ -8,7 +8,7 @@ import { principalWith, startSecured } from '../../../support/principals.ts';
 import { act, idsOf, list, open, outcomeOf, packageOf, TASKS } from './fixture.ts';
 
 const FILES = {
-  'flows/ask.yaml': 'steps: [{ user-task: Answer, title: =title, candidate-users: =users }]',
+  'flows/ask.yaml': `steps: [{ user-task: Answer, title: =title, candidate-users: '=if users = null then "others" else users' }]`,
   'flows/many.yaml': 'steps: [{ for-each: title, in: =titles, steps: [{ user-task: Sign, title: =title }] }]',
   'flows/card.yaml': `variables: { card: { sensitive: true } }
 steps: [{ user-task: Check, title: '="Check " + card' }, { set: { card: =null } }]`,

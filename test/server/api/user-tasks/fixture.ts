@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 
 export const TASKS = '/sutra/user-tasks';
 
-/** One user task whose settings are variables. */
+/** One user task whose settings are variables. A task for nobody would be an incident. */
 export const ASK = `variables: { assignee: {}, users: {}, groups: {}, due: {}, priority: {} }
 steps:
   - id: task
     user-task: Ask
     assignee: =assignee
     candidate-users: =users
-    candidate-groups: =groups
+    candidate-groups: =if assignee = null and users = null and groups = null then "others" else groups
     due: =due
     priority: =priority
 `;

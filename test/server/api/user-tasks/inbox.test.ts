@@ -155,7 +155,10 @@ for (const target of testDatabases()) {
     test("a task of a called process names that process, and does not see its caller's variables", async () => {
       const task = await open(engine, 'caller');
       const { processId, variables } = (await engine.get(`${TASKS}/${task.id}`)).body;
-      assert.deepEqual([processId, variables], ['ask', { assignee: 'ann' }]);
+      assert.deepEqual(
+        [processId, variables],
+        ['ask', { assignee: 'ann', users: null, groups: null, due: null, priority: null }],
+      );
     });
 
     /** Deploys version 2 of the module, and moves the task's instance to it. */
