@@ -58,7 +58,7 @@ export class HandledTasks {
         throw new ResultAfterStop('the program gave a result after it was stopped', { cause: signal.reason });
       throw signal.reason;
     }
-    return resultOrThrow(outcome, task);
+    return resultOrThrow(outcome);
   }
 }
 
@@ -74,7 +74,7 @@ function bytesOf(body: unknown): Uint8Array {
 }
 
 /** Returns the result for the SDK, or throws the error that the SDK reports as a failure or a BPMN error. */
-function resultOrThrow(outcome: Outcome, { effect, undoable }: Task): TaskResult | undefined {
+function resultOrThrow(outcome: Outcome): TaskResult | undefined {
   switch (outcome.kind) {
     case 'completed': {
       const { result } = outcome;
@@ -84,9 +84,8 @@ function resultOrThrow(outcome: Outcome, { effect, undoable }: Task): TaskResult
       throw new BpmnError(outcome.code, outcome.variables, outcome.message ?? undefined);
     case 'failed': {
       const { message, details, isRetryable, retryAfterMs, usesAttempt = true } = outcome;
-      const isOutcomeWanted = effect !== undefined || undoable === true;
       const known = {
-        ...(isOutcomeWanted && outcome.outcome !== undefined && { outcome: outcome.outcome }),
+        ...(outcome.outcome !== undefined && { outcome: outcome.outcome }),
         // The SDK tells the engine of a request without an answer by the cause of the failure.
         ...(outcome.isUnanswered === true && { cause: new DOMException(message, 'TimeoutError') }),
       };

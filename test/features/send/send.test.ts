@@ -76,7 +76,7 @@ for (const target of postgresqlOnly()) {
       await taken(url);
       const refused = await new Client({ baseUrl: engine.url })
         .send('/gate/order', {}, { idempotencyKey: 'order-€1' })
-        .catch((error) => error);
+        .catch((error: unknown) => error);
       assert.equal(refused.code, 'SUTRA.INBOUND.KEY_REUSED');
       const shown = await fetch(`${engine.url}/sutra/instances/${refused.attributes.instanceId}`);
       assert.match(await shown.text(), /"amount":0\.10000000000000000001/);

@@ -84,11 +84,12 @@ if (hasRelease('0.8.0'))
       const chargedAnew = async (name) => (await clientOf(name).start()) && charged(name);
 
       before(async () => {
-        service = createServer(async (request, response) => {
+        const answer = async (request, response) => {
           const { status, body = '' } = JSON.parse(Buffer.concat(await request.toArray()));
           requests.push(request.headers['idempotency-key']);
           response.writeHead(status, { 'content-type': 'application/json' }).end(body);
-        });
+        };
+        service = createServer((request, response) => void answer(request, response));
         await once(service.listen(0, '127.0.0.1'), 'listening');
         site = await new MixedReplicas(releases.find(({ version }) => version === '0.8.0')).create(target);
         save('watched', shop('watched'));

@@ -58,7 +58,7 @@ test('the expressions of the page are what it says of them', () => {
     [
       ['total', '=sum(order.lines.price)'],
       ['state', '="paid"'],
-      ['currency', '"EUR"'],
+      ['postcode', '="01067"'],
       ['limit', '1500'],
       ['terms', '={days: 30, limit: limit}'],
       ['documents', '=[]'],

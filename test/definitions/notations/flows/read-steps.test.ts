@@ -125,8 +125,7 @@ describe('the process', () => {
 describe('expressions', () => {
   for (const [written, text] of [
     ['=a + 1', '=a + 1'],
-    ['a + 1', 'a + 1'],
-    ['\'"text"\'', '"text"'],
+    ['\'="text"\'', '="text"'],
     ['1.50', '1.50'],
     ['12345678901234567890.5', '12345678901234567890.5'],
     ['-2e3', '-2e3'],

@@ -200,7 +200,7 @@ describe('a flow as YAML', () => {
 
   it('writes expressions with a sign, and texts that YAML would take for something else in quotes', () => {
     const text = `id: p\nsteps: [ { set: { a: 1, b: 'x: y', c: true } }, { call: "123", name: "yes: no" } ]`;
-    const lines = written(text.replace("'x: y'", `'{x: y}'`)).split('\n');
+    const lines = written(text.replace("'x: y'", `'={x: y}'`)).split('\n');
     assert.deepEqual(lines.slice(2), [
       '  - set:',
       '      a: =1',

@@ -29,6 +29,7 @@ const BY_NAME = [
   [/\.at$/, '2040-01-31T09:00:00Z'],
   [/every$/, 'R3/PT7M'],
   [/validators$/, 'word.dmn'],
+  [/^flow\.output\.own$/, '=word'],
   [/^try$/, [{ call: 'beside' }]],
   [/^render$/, 'page.hbs'],
   [/^flow$/, 'other'],
