@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
+import { longKeysOf } from '../../../../server/api/camunda/v8/short-keys.ts';
 import { sutra } from '../../../support/command.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
@@ -49,7 +50,11 @@ for (const target of testDatabases()) {
       assert.deepEqual(idsOf(await list(ann, 'mine=true')), idsOf(own));
       assert.deepEqual(idsOf((await ann.get('/engine-rest/task')).body), seen);
       const { items, page } = (await ann.post('/v2/user-tasks/search', {})).body;
-      assert.deepEqual([items.map(({ userTaskKey }) => userTaskKey), page.totalItems], [seen.map(keyOf), 4]);
+      const keys = await longKeysOf(
+        database,
+        items.map(({ userTaskKey }) => userTaskKey),
+      );
+      assert.deepEqual([keys, page.totalItems], [seen.map(keyOf), 4]);
 
       for (const { id } of others) {
         for (const path of [

@@ -92,11 +92,11 @@ for (const target of anyDatabase()) {
       assert.equal((await client.getUserTask({ userTaskKey }, now)).assignee, 'ann');
       await client.unassignUserTask({ userTaskKey });
       assert.deepEqual(await search({ processInstanceKey, assignee: { $exists: false } }), [task]);
-      assert.deepEqual(JSON.parse((await client.getUserTaskForm({ userTaskKey }, now)).schema), form);
+      assert.deepEqual((await client.getUserTaskForm({ userTaskKey }, now)).schema, form);
       const { items } = await client.searchUserTaskVariables({ userTaskKey }, now);
       assert.deepEqual(
         items.map(({ name, value }) => [name, value]),
-        [['team', '"audit"']],
+        [['team', '["audit"]']],
       );
 
       const [early, due, late] = [2029, 2030, 2031].map((year) => `${year}-01-01T00:00:00Z`);

@@ -41,7 +41,8 @@ for (const target of testDatabases()) {
       await (await teamOf('beside')).ask({ assignee: 'ann', due: PAST });
       const overdue = await ask({ assignee: 'Bob', groups: ['sales', 'legal'], due: PAST });
       await ask({ groups: ['sales'], due: FUTURE });
-      const ownerless = await ask({});
+      const ownerless = await ask({ assignee: 'ann' });
+      await act(lead, ownerless, 'unclaim');
       for (const due of [PAST, FUTURE, FUTURE, null])
         await act(ann, await ask({ groups: ['sales'], due }), 'complete');
 
