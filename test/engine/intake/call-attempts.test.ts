@@ -191,12 +191,13 @@ for (const target of testDatabases()) {
       assert.deepEqual(body.tasks, []);
     });
 
-    it('a task that kills its workers turns terminal when it would be handed out once more', async () => {
+    it('a task that kills its workers turns terminal, and is not handed out once more', async () => {
       const instanceId = await begin('deadly');
       const lost = { lockDuration: 'PT0.05S' };
       for (const attempt of [1, 2])
         assert.equal((await engine.fetchTask('deadly-work', lost)).attempts, attempt);
       assert.deepEqual(await engine.fetchTasks('deadly-work', { asyncResponseTimeout: 'PT0.5S' }), []);
+      await eventually(async () => (await incidentKinds(instanceId)).length > 0);
       assert.deepEqual(await incidentKinds(instanceId), ['task-terminal']);
       const { body } = await engine.get(`/sutra/external-tasks?instanceId=${instanceId}&state=failed`);
       const [task] = body.tasks as unknown as readonly { readonly id: string; readonly lastError: string }[];

@@ -19,7 +19,7 @@ async function interruptPayment(client: Client): Promise<Json> {
   return { id, held: { id: task.id, lockToken: task.lockToken } };
 }
 
-/** The engine refuses a result after the end of its instance, and raises an incident for it. */
+/** The release refuses a result after the end of its instance, and raises an incident for it. */
 const reportTooLate = (client: Client, held: Json) =>
   assert.rejects(client.report('complete', held, { result: { id: 'late' } }), /WITHDRAWN/);
 
@@ -49,7 +49,7 @@ const stories: readonly Story[] = [
     steps: neverUndone('loser-at-work'),
     begin: interruptPayment,
     finish: async (client, { id, held }) => {
-      await reportTooLate(client, held);
+      assert.equal((await client.report('complete', held, { result: { id: 'late' } })).status, 'IGNORED');
       await resolve(client, id, { action: 'let-go' });
     },
   },

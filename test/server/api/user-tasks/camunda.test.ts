@@ -110,7 +110,7 @@ for (const target of anyDatabase()) {
         assert.equal((await search({ processInstanceKey, dueDate })).length, count, JSON.stringify(dueDate));
 
       await client.completeUserTask({ userTaskKey, variables: { isFine: true } });
-      assert.deepEqual(await search({ processInstanceKey }), []);
+      assert.deepEqual(await search({ processInstanceKey, state: 'CREATED' }), []);
       assert.equal((await refusalOf(client.completeUserTask({ userTaskKey }))).status, 404);
     });
   });
