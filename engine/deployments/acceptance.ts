@@ -2,7 +2,7 @@
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { MEANING_CHANGED } from '../../base/operate/acceptable.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { textsInFlows } from '../../definitions/package/flow-texts.ts';
+import { textsInFlows } from '../../definitions/package/compile/flow-texts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { readLatestRewrites, type Rewrite } from '../store/rewrites.ts';
 

@@ -4,7 +4,7 @@ import { buildDocument } from '../../../../definitions/notations/flows/build/doc
 import { writeBpmn } from '../../../../definitions/notations/flows/convert/write-bpmn.ts';
 import { readFlow } from '../../../../definitions/notations/flows/read/read-flow.ts';
 import { withEquals } from '../../../../definitions/package/editing/add-equals.ts';
-import { flowFilesOf } from '../../../../definitions/package/flow-texts.ts';
+import { flowFilesOf } from '../../../../definitions/package/compile/flow-texts.ts';
 import type { StoredPackage } from '../stored-package.ts';
 import { changedStepsOf } from './changed-steps.ts';
 import { oldDocumentOf } from './old-document.ts';

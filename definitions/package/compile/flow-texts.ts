@@ -1,5 +1,5 @@
-import type { PackageFile } from '../data/package-file.ts';
-import { readFlow } from '../notations/flows/read/read-flow.ts';
+import type { PackageFile } from '../../data/package-file.ts';
+import { readFlow } from '../../notations/flows/read/read-flow.ts';
 
 export function flowFilesOf(files: readonly PackageFile[]): readonly PackageFile[] {
   return files.filter(({ path }) => /^flows\/.*\.ya?ml$/.test(path));
