@@ -58,7 +58,7 @@ function channelsThatRespondLater({ processes, channels }: PackageDraft): readon
       : [],
   );
   return [...channels.values()].filter(
-    ({ name, transport, connector }) =>
-      transportKindOf(transport) === http && connector === undefined && names.includes(name),
+    (channel) =>
+      transportKindOf(channel) === http && channel.connector === undefined && names.includes(channel.name),
   );
 }
