@@ -65,7 +65,9 @@ export function openDigest(cipher: PayloadCipher, row: StoredDigest): string | n
 }
 
 /** Builds SQL for the key under which the task's result is recorded. It is what `publicKeyOf` gives for the task of an instance. */
-export const publicKeyIn = (task: string): string => `CASE WHEN strpos(${task}.idempotency_key, '~') = 0 THEN ${task}.idempotency_key
+export const publicKeyIn = (
+  task: string,
+): string => `CASE WHEN strpos(${task}.idempotency_key, '~') = 0 THEN ${task}.idempotency_key
       ELSE split_part(${task}.idempotency_key, ':', 1) || ':' || split_part(${task}.idempotency_key, '~', 2) END`;
 
 /** Uses `inbox_pkey` and `external_task_pkey`. It always returns a row, so that the turn learns the database's time. */
