@@ -59,6 +59,14 @@ export const configCodes = {
     remedy:
       'Start from the result of `loadSettings`, which has every field. To change one, copy the rest of its group.',
   },
+  'SUTRA.CONFIG.AUTH_MODE_MISSING': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning:
+      'Other machines could reach the engine, by its address or through the application that mounts it, and sutra.auth.mode is not set.',
+    remedy:
+      'Set sutra.auth.mode to required. Set it to off only if everybody who can reach the engine may read and change all work.',
+  },
   'SUTRA.CONFIG.CONTRADICTION': {
     httpStatus: 500,
     retry: 'after-change',

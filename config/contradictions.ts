@@ -128,7 +128,8 @@ export const contradictions: readonly Contradiction[] = [
   {
     keys: ['sutra.tenants.max-waiting-fetches', 'sutra.auth.mode'],
     check: (values) =>
-      values['sutra.auth.mode'] === 'off' && values['sutra.tenants.max-waiting-fetches']?.[0] !== undefined
+      values['sutra.auth.mode'] !== 'required' &&
+      values['sutra.tenants.max-waiting-fetches']?.[0] !== undefined
         ? 'sutra.tenants.max-waiting-fetches is set while sutra.auth.mode is off: only its principal says whose a fetch is'
         : null,
   },

@@ -49,6 +49,18 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     name: '--to-edition <number>',
     reason: 'Every package has the same rules, and lint checks it by them.',
   },
+  {
+    kind: 'flag',
+    command: 'instance erase',
+    name: '--keep-shared',
+    reason: 'Instances that also concern other people are kept, unless you give `--include-shared`.',
+  },
+  {
+    kind: 'flag',
+    command: 'instance set',
+    name: '--keep-types',
+    reason: 'A string in the place of a date, a time or a duration is always read as one.',
+  },
 ];
 
 export const retiredSettings = retired.filter((row) => row.kind === 'setting');

@@ -2,7 +2,9 @@
  * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
+import { EngineError } from '../base/engine-error.ts';
 import { useStrictLimits } from '../base/heap-limits.ts';
+import { isLoopback } from '../base/http/loopback.ts';
 import { checkFields } from '../config/check-fields.ts';
 import { processEnvironment } from '../config/load.ts';
 import type { SecretSource } from '../config/secrets.ts';
@@ -30,7 +32,7 @@ import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
-import { warnOfLaggingSequences, warnOfMissingGuards, warnOfOpenAdmin } from './start-warnings.ts';
+import { warnOfLaggingSequences, warnOfMissingGuards } from './start-warnings.ts';
 
 export interface EngineOptions {
   /** The settings from `loadSettings`. A copy with other values must have exactly the same fields. */
@@ -61,13 +63,22 @@ export interface RunningEngine {
   readonly lifecycle: Lifecycle;
   /** Stops in order and resolves when nothing is left running. */
   stop(reason?: string): Promise<ShutdownReport>;
-  /** The engine's whole HTTP API and its console, for a server of your own. @param prefix such as `/workflow` */
+  /**
+   * The engine's whole HTTP API and its console, for a server of your own.
+   * @param prefix such as `/workflow`
+   * @throws EngineError SUTRA.CONFIG.AUTH_MODE_MISSING unless `sutra.auth.mode` is set
+   */
   handler(prefix?: string): RequestHandler;
 }
 
-const MOUNTED_NOTICE =
-  'sutra.auth.mode is off, so anybody who reaches the mounted handler can read and change the work of every tenant. ' +
-  'Set sutra.auth.mode to required (docs/reference/security.md)';
+/** An open engine must be somebody's decision. `loadSettings` cannot check that, because most commands listen nowhere. */
+function requireAuthMode({ auth }: Settings, exposure: string): void {
+  if (auth.mode !== null) return;
+  const message =
+    `${exposure}, and sutra.auth.mode (SUTRA_AUTH_MODE) is not set: set it to required (docs/security.md), ` +
+    'or to off if everybody who can reach the engine may read and change all work';
+  throw new EngineError('SUTRA.CONFIG.AUTH_MODE_MISSING', message);
+}
 
 /**
  * Opens the database, migrates it, deploys the watched folder and serves.
@@ -75,6 +86,9 @@ const MOUNTED_NOTICE =
  */
 export async function startEngine(options: EngineOptions): Promise<RunningEngine> {
   checkFields(options.settings);
+  const { host } = options.settings.http;
+  if (options.listen !== false && !isLoopback(host))
+    requireAuthMode(options.settings, `other machines can reach the host ${host}`);
   const log = withLevel(options.log ?? createLog(), options.settings.log.level);
   const { datasource, dataDir } = options.settings;
   const { secrets, databasePassword } = options;
@@ -91,8 +105,6 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   }
   await warnOfLaggingSequences(database, log);
   await warnOfMissingGuards(database, log);
-  // Only `sutra serve` has a host. `sutra dev` and the test engine open the admin routes by themselves.
-  if (options.host !== undefined) warnOfOpenAdmin(options.settings, log);
   return startParts(options, database, log);
 }
 
@@ -140,7 +152,7 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
     const page = !settings.console.isEnabled || url === '' ? null : `${url}/console`;
     log.info('ready', { url, console: page, database: database.kind });
     const handler = (prefix = ''): RequestHandler => {
-      if (settings.auth.mode !== 'required') log.warn('auth.off', { prefix, notice: MOUNTED_NOTICE });
+      requireAuthMode(settings, 'the engine is mounted in an application');
       return components.server.handler(prefix);
     };
     return { port, url, database, lifecycle, handler, stop: (reason = 'stop') => lifecycle.shutdown(reason) };

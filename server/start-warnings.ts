@@ -1,5 +1,4 @@
 /** Warns at the start of states in which the engine runs, but which an operator should change. */
-import type { Settings } from '../config/settings.ts';
 import { errorLabel } from '../engine/scheduler/refusal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { describeGuard, findMissingGuards } from '../engine/store/maintenance/guards.ts';
@@ -8,13 +7,6 @@ import type { Log } from '../engine/telemetry/observe.ts';
 
 /** A large table must not delay the start. A sequence that was never copied is behind its very first row. */
 const MAX_SEQUENCE_ROWS = 100_000;
-
-export function warnOfOpenAdmin({ admin }: Settings, log: Log): void {
-  const notice =
-    'sutra.admin.open is true, so every program on this machine can deploy and repair without a key. Behind a proxy on this ' +
-    'machine, such as nginx, so can anybody who reaches the proxy. Set sutra.admin.api-key instead (docs/reference/operate.md)';
-  if (admin.isOpen) log.warn('admin.open', { notice });
-}
 
 /** It never rejects, because the check must not prevent a start. */
 export async function warnOfLaggingSequences(database: Database, log: Log): Promise<void> {

@@ -1,4 +1,4 @@
-/** The reasons for which an erasure keeps a row. The engine's warnings, the command and the console use the same words. */
+/** The reasons for which an erasure keeps a row. The command and the console use the same words. */
 export const KEPT_BECAUSE = {
   'same-text': "has the same text, but may be somebody else's",
   'other-addressee': "would reach somebody else's instance",

@@ -108,6 +108,8 @@ export class VariableDeclarations {
         ? `${JSON.stringify(name)}: ${unionText(type)}`
         : `${JSON.stringify(name)}?: ${unionText(type.flatMap((each) => [each, 'null']))}`,
     );
+    // The type `{}` would accept any object.
+    if (members.length === 0 && !isOpen) return '{ [name: string]: never }';
     return `{ ${[...members, ...(isOpen ? ['[name: string]: unknown'] : [])].join('; ')} }`;
   }
 

@@ -13,7 +13,7 @@ interface EraseOptions extends OperateOptions {
   readonly mention?: Pair;
   readonly tenant?: string;
   readonly deployment?: string;
-  readonly keepShared?: true;
+  readonly includeShared?: true;
   readonly maxRows?: number;
 }
 
@@ -32,8 +32,8 @@ export function eraseCommands(): readonly Command[] {
     .option('--tenant <name>', 'the tenant of --subject or --mention')
     .option('--deployment <id>', 'with --subject: only instances of this deployment')
     .option(
-      '--keep-shared',
-      'with --subject: keep instances that also concern other people, or no longer have the value',
+      '--include-shared',
+      'with --subject: also erase instances that concern other people too, or no longer have the value',
     )
     .option('--max-rows <number>', 'how many rows of each table to search before the answer', count)
     .option(...DRY_RUN)
@@ -58,20 +58,20 @@ function requestOf(
   id: string | undefined,
   options: EraseOptions,
 ): readonly [path: string, body: object] | null {
-  const { subject, mention, tenant, deployment: deploymentId, keepShared, maxRows } = options;
+  const { subject, mention, tenant, deployment: deploymentId, includeShared, maxRows } = options;
   if (id !== undefined)
-    return (subject ?? mention ?? tenant ?? deploymentId ?? keepShared) === undefined
+    return (subject ?? mention ?? tenant ?? deploymentId ?? includeShared) === undefined
       ? [`/admin/instances/${id}/erase`, { maxRows }]
       : null;
   if (tenant === undefined) return null;
   if (mention !== undefined) {
-    const isAlone = (subject ?? deploymentId ?? keepShared ?? maxRows) === undefined;
+    const isAlone = (subject ?? deploymentId ?? includeShared ?? maxRows) === undefined;
     return isAlone ? ['/admin/mentions/erase', { tenant, kind: mention[0], id: mention[1] }] : null;
   }
   if (subject === undefined) return null;
   return [
     '/admin/subjects/erase',
-    { keyId: tenant, subjectName: subject[0], value: subject[1], deploymentId, keepShared, maxRows },
+    { keyId: tenant, subjectName: subject[0], value: subject[1], deploymentId, includeShared, maxRows },
   ];
 }
 

@@ -12,12 +12,11 @@ const set: ChangeCommand = {
   noun: 'instance',
   idField: 'instanceId',
   done: 'set',
-  send: (client, id, { variables, token, seenFrom, keepTypes, type, reason, dryRun }) =>
+  send: (client, id, { variables, token, seenFrom, type, reason, dryRun }) =>
     client.post(`/sutra/instances/${id}/variables`, {
       variables,
       tokenId: token,
       elementId: seenFrom,
-      keepTypes,
       types: type,
       reason,
       dryRun,
@@ -38,7 +37,6 @@ export function setCommand(): Command {
     )
     .option('--seen-from <element>', 'set the variables that this step sees, such as one in a called flow')
     .option('--token <number>', 'set the variables as seen from this token, such as one inside a loop', count)
-    .option('--keep-types', 'read a string in the place of a date, a time or a duration as one')
     .option(
       '--type <path=type>',
       'read this string as that type, as in order.due=date; may be repeated',

@@ -9,13 +9,13 @@ const name = { kind: 'text', form: 'text' } as const;
 export const authRows = {
   'sutra.auth.mode': {
     field: 'auth.mode',
-    convert: (text: string) => (text === 'off' ? 'off' : 'required'),
+    convert: (text: string | null) => (text === null || text === 'off' ? text : 'required'),
     kind: 'text',
     form: 'off or required',
     check: (text) => (text === 'off' || text === 'required' ? null : 'must be off or required'),
-    default: 'off',
+    default: null,
     meaning:
-      '`required`: every request needs a principal with the right role. `off`: only the admin routes need a key.',
+      '`required`: every request needs a principal with the right role. `off`: only the admin routes need a key. Unset: as `off`, but the engine listens only on a loopback address, and cannot be mounted in an application.',
   },
   'sutra.auth.oidc.issuer': {
     field: 'auth.oidc.issuer',
@@ -88,7 +88,8 @@ export const authRows = {
     field: 'auth.oidc.nameClaim',
     ...name,
     default: 'sub',
-    meaning: 'The claim that names a person without a linked principal, as `oidc:<value>`, in the audit log.',
+    meaning:
+      'The claim that names a person without a linked principal, as `oidc:<value>`. Such a person is refused if it is missing or unverified.',
   },
   'sutra.auth.oidc.client-id': {
     field: 'auth.oidc.clientId',
@@ -100,7 +101,8 @@ export const authRows = {
     field: 'auth.oidc.scope',
     ...name,
     default: 'openid profile',
-    meaning: 'The scopes that a browser asks for at login, separated by spaces.',
+    meaning:
+      'The scopes that a browser asks for at login, separated by spaces. The standard scope of the name claim, such as `email`, is added.',
   },
   'sutra.auth.oidc.more-issuers': {
     field: 'auth.oidc.moreIssuers',

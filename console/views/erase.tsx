@@ -43,18 +43,18 @@ export function ErasePerson() {
 
 function PersonForm({ onClose }: { onClose: () => void }) {
   const [person, setPerson] = useState<FormValues>();
-  const [keepShared, setKeepShared] = useState(true);
+  const [includeShared, setIncludeShared] = useState(false);
   if (person !== undefined)
     return (
       <div class="stack">
         <label class="row">
-          <input type="checkbox" checked={keepShared} onChange={() => setKeepShared(!keepShared)} />
-          Keep instances that also concern other people, or no longer have this value
+          <input type="checkbox" checked={includeShared} onChange={() => setIncludeShared(!includeShared)} />
+          Also erase instances that concern other people too, or no longer have this value
         </label>
         <Confirmation
-          key={keepShared}
+          key={includeShared}
           url="/admin/subjects/erase"
-          body={{ ...person, keepShared }}
+          body={{ ...person, includeShared }}
           next="/console/instances"
           onClose={onClose}
         />

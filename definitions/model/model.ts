@@ -361,6 +361,8 @@ export interface UserTask extends ActivityBase {
   readonly kind: 'userTask';
   /** This is absent if the model gives only the task's name. */
   readonly details?: UserTaskDetails;
+  /** A person sets only the fields of a form that the package has, or nothing. Absent with an output, a computed form or another engine's rules. */
+  readonly writesOnlyFields?: true;
   /** Camunda 8's task listeners, in the order of the file. Each job is a call that has the id of the user task. */
   readonly listeners?: readonly { readonly event: TaskListenerEvent; readonly job: ServiceTask }[];
   /** This is null if no message completes the task. */

@@ -1,5 +1,4 @@
 /** JSON shows a date, a time or a duration as a string. This file gives an edited value back the types that it had. */
-import { shellWord } from '../../base/quote-text.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import {
   isContext,
@@ -75,43 +74,5 @@ export function withNamedTypes(variables: Context, types: NamedTypes = {}): Cont
   throw new ElementFailure('SUTRA.CORE.TYPE_NOT_KEPT', `a type is given for ${path}, which has no string`);
 }
 
-/** A request names at most this many types, and so does a warning. */
+/** A request names at most this many types. */
 export const MAX_NAMED_TYPES = 100;
-
-/** Finds the paths at which a string replaces a date, a time or a duration. */
-export function lostTypes(storedOf: (name: string) => Value | undefined, edited: Context): NamedTypes {
-  const lost = new Map<string, TemporalKind>();
-  for (const [name, value] of Object.entries(edited)) {
-    const kinds = new Map<string, TemporalKind>();
-    visitLeaves(storedOf(name) ?? null, name, (leaf, path) => {
-      if (leaf instanceof Temporal) kinds.set(path, leaf.kind);
-    });
-    if (kinds.size === 0) continue;
-    visitLeaves(value, name, (leaf, path) => {
-      const kind = kinds.get(path);
-      if (kind !== undefined && typeof leaf === 'string' && lost.size < MAX_NAMED_TYPES) lost.set(path, kind);
-    });
-  }
-  return Object.fromEntries(lost);
-}
-
-function visitLeaves(value: Value, path: string, visit: (leaf: Value, path: string) => void): void {
-  if (Array.isArray(value)) for (const item of value as Value[]) visitLeaves(item, path, visit);
-  else if (isContext(value))
-    for (const [key, inner] of Object.entries(value)) visitLeaves(inner, `${path}.${key}`, visit);
-  else visit(value, path);
-}
-
-/** Returns one warning or none. Once a string is stored, `keepTypes` has no type to keep, so the remedy names the types. */
-export function lostTypeWarnings(lost: NamedTypes, subject: 'variable' | 'record'): readonly string[] {
-  const entries = Object.entries(lost);
-  if (entries.length === 0) return [];
-  const what = entries.map(([path, kind]) => `the ${kind} ${path}`).join(', ');
-  const flags = entries.map(([path, kind]) => `--type ${shellWord(`${path}=${kind}`)}`).join(' ');
-  const withFlag = (field: string, flag: string): string =>
-    subject === 'record' ? field : `${field} (${flag})`;
-  const types = withFlag(`"types": ${JSON.stringify(lost)}`, flags);
-  return [
-    `a string replaces ${what}, which ${withFlag('keepTypes', '--keep-types')} prevents; to get the type back, set the ${subject} again with ${types}`,
-  ];
-}

@@ -22,9 +22,10 @@ import { assignAll } from './data/scope-variables.ts';
 import { warnCaller } from './seen-from.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
-import { warnOfLostTypes } from './set-variables.ts';
+import { typedVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
+import { ElementFailure } from './state/element-failure.ts';
 import {
   isInside,
   isRun,
@@ -49,7 +50,7 @@ interface Obstacle {
 /** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory */
 export function moveTokens(
   step: Step,
-  { moves, variables, leavesDoubt }: Extract<Stimulus, { readonly kind: 'move' }>,
+  { moves, variables: given, leavesDoubt }: Extract<Stimulus, { readonly kind: 'move' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -61,6 +62,8 @@ export function moveTokens(
     if ('code' in plan) return refusal(plan.code, plan.message);
     planned.push(plan);
   }
+  const variables = typedVariables(step.root, { variables: given, keepsTypes: true });
+  if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
   // Failures without a token, such as stuck joins, are cleared. Joins are checked again when all tokens wait.
   const open = step.failures.filter(({ tokenId }) => tokenId !== null);
   step.failures.splice(0, step.failures.length, ...open);
@@ -68,7 +71,6 @@ export function moveTokens(
   if (names.length > 0) {
     const payload = auditVariables(step, step.root, step.root.graph.process, variables);
     step.history('variablesSet', null, { names: names.join(', ') }, payload);
-    warnOfLostTypes(step, step.root, variables);
     assignAll(step.root, variables);
     correctUndoSteps(
       step,

@@ -18,7 +18,7 @@ import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, defineAny, lookUp, processScopeOf } from './data/scope-variables.ts';
-import { lostTypes, lostTypeWarnings, withNamedTypes, withTypesOf } from './keep-types.ts';
+import { withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
 import { scopeSeenBy, seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -55,7 +55,6 @@ function setAtToken(step: Step, command: Command): AdvanceResult | null {
   if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
   const refused = nameRequester(scope, variables);
   if (refused !== null) return refused;
-  if (command.keepsTypes !== true) warnOfLostTypes(step, scope, variables);
   recordNames(step, scope, scope === token?.scope ? token : null, variables);
   if (token === null || reach === undefined) assignAll(scope, variables);
   else if (reach === 'nearest') setNearest(step, token, variables);
@@ -106,9 +105,10 @@ function setAtElement(step: Step, command: Command, elementId: string): AdvanceR
   return null;
 }
 
-function typedVariables(
+/** Gives the strings among an operator's values the named types, and those of the values that they replace. */
+export function typedVariables(
   scope: LiveScope,
-  { variables, types, keepsTypes }: Command,
+  { variables, types, keepsTypes }: Pick<Command, 'variables' | 'types' | 'keepsTypes'>,
 ): Context | ElementFailure {
   try {
     const named = withNamedTypes(variables, types);
@@ -120,12 +120,6 @@ function typedVariables(
     if (error instanceof ElementFailure) return error;
     throw error;
   }
-}
-
-/** Call this before the variables are set. */
-export function warnOfLostTypes(step: Step, scope: LiveScope, variables: Context): void {
-  const lost = lostTypes((name) => lookUp(scope, name), variables);
-  for (const message of lostTypeWarnings(lost, 'variable')) warnCaller(step, message);
 }
 
 /** Sets the local variables of a failure. No token moves, because the same commit still writes the call's task. */

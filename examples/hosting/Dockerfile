@@ -7,7 +7,7 @@ RUN mkdir -p /usr/local/lib/node_modules/sutra-engine \
   && chmod +x dist/bin/sutra.js \
   && ln -s "$PWD/dist/bin/sutra.js" /usr/local/bin/sutra
 USER 1000
-# This is every address, IPv4 and IPv6. Set SUTRA_AUTH_MODE=required wherever others can reach the port.
+# This is every address, IPv4 and IPv6. So the engine starts only if you set SUTRA_AUTH_MODE, usually to required.
 ENV SUTRA_HTTP_HOST=::
 EXPOSE 8080
 ENTRYPOINT ["sutra"]

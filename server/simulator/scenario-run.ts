@@ -15,6 +15,7 @@ import { processToStart } from '../../engine/deployments/start-points.ts';
 import { throwSignal } from '../../engine/intake/throw-signal.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { checkedAtToken } from '../api/user-tasks/submission.ts';
 import { AnswerBook } from './answer-book.ts';
 import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
@@ -178,12 +179,13 @@ export class ScenarioRun {
       return false;
     }
     return this.#attempt(step, `the completion of ${step.element}`, async () => {
-      const { commands } = this.#engine.parts.intake;
-      await commands.run(task.instanceId, {
+      const { intake, services } = this.#engine.parts;
+      const variables = await checkedAtToken(services, task, step.variables);
+      await intake.commands.run(task.instanceId, {
         kind: 'completeUserTask',
         tokenId: task.tokenId,
         ...(step.user !== undefined && { user: step.user }),
-        variables: step.variables,
+        variables,
       });
     });
   }

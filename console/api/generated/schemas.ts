@@ -1453,6 +1453,7 @@ export type UserTaskDetail = {
     source: "form" | "json-schema";
     schema: Readonly<Record<string, unknown>>;
   } | null;
+  takesAnyVariables?: boolean;
   labels?: Readonly<Record<string, string>>;
   earlierEntries?: {
     answers: ReadonlyArray<string>;

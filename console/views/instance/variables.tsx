@@ -111,7 +111,6 @@ function Editor({ instance, nameOf, variable, tokenId: ownTokenId, onClose }: Ed
     if (name !== '' && text !== '')
       body = {
         variables: { [name]: jsonOf('The value', text) },
-        keepTypes: true,
         ...(tokenId === null ? {} : { tokenId }),
       };
   } catch (thrown) {

@@ -54,7 +54,7 @@ export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
     const url = path`/sutra/user-tasks/${task.id}`;
     const submission =
       form === undefined
-        ? { variables: jsonOf('Variables', variables) }
+        ? { variables: task.takesAnyVariables ? jsonOf('Variables', variables) : {} }
         : await form.submission(async () => withoutAnswers(task, (await get<UserTaskDetail>(url)).variables));
     entries.forgetError();
     await hold.claim();
@@ -83,7 +83,7 @@ export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
         isDisabled={lock !== null || !isReady || !isClaimed}
         run={(values) => complete(values).catch(explainGone)}
       >
-        {task.form === null && <VariablesField draft={draft} />}
+        {task.takesAnyVariables && <VariablesField draft={draft} />}
         {lock === null && <Hints task={task} user={hold.user} isClaimed={isClaimed} />}
       </CommandForm>
       {entries.isAskingName && <AskName hold={hold} onClose={entries.stopAsking} />}

@@ -55,7 +55,7 @@ function problemOf(name: string, task: ServiceTask, types: VariableTypes, known:
   return `${message}, or declare the variable if it comes from outside`;
 }
 
-/** A task without a form and a worker's error can bring any variable too, but a decision seldom relies on them. */
+/** A person and a worker's error may bring any variable too, but a decision seldom relies on them. */
 function mayBeMerged(task: ServiceTask, types: VariableTypes): boolean {
   const { graph } = types;
   if (takesAnyVariables(graph.process) || types.facts.callsOf(graph.process).length > 0) return true;

@@ -50,7 +50,7 @@ function requiredIn({ components = [] }: Context, variable: string | null): read
 
 export function fieldsOfTask(task: UserTask, parts: FormParts): Fields {
   const form = formOf(task, parts.forms);
-  if (form === null) return { fields: [], isOpen: true };
+  if (form === null) return { fields: [], isOpen: task.writesOnlyFields !== true };
   const { schema, jsonSchema } = form;
   const isOpen = task.listeners !== undefined;
   if (jsonSchema === null) return { fields: fieldsOfComponents(schema, []), isOpen };

@@ -62,8 +62,7 @@ export const coreCodes = {
   'SUTRA.CORE.TYPE_NOT_KEPT': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning:
-      'With `keepTypes`, a string stands in the place of a date, a time or a duration, and is not one.',
+    meaning: 'A string stands in the place of a date, a time or a duration, and is not one.',
     remedy: 'Nothing was changed. Write it in ISO 8601. To make it a string, set it to null first.',
   },
   'SUTRA.CORE.WAIT_GONE': {

@@ -8,7 +8,6 @@
  * The same transaction stores the search as an operation, because it deletes the keys that the search needs to go on.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { KEPT_BECAUSE } from '../../../base/operate/kept-reasons.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
 import type { Connection } from '../../store/driver/database.ts';
@@ -52,8 +51,8 @@ export interface Subject extends Person {
   readonly tenant: string;
   /** Null stands for all deployments. */
   readonly deployment: { readonly id: string; readonly module: string } | null;
-  /** Whether to keep the instances that may be other people's too. */
-  readonly keepsShared: boolean;
+  /** Whether to erase the instances that may be other people's too. */
+  readonly includesShared: boolean;
 }
 
 export interface ErasureRequest {
@@ -152,7 +151,7 @@ export class Erasure {
     const holders = await findSubjectInstances(database, termIds, deployment?.id ?? null);
     // Relatives come first, because a later request could not find them without the holders.
     const matches = [...(await findRelatives(database, holders)), ...holders];
-    const { chosen, spared } = await chooseInstances(this.#options, subject, matches, subject.keepsShared);
+    const { chosen, spared } = await chooseInstances(this.#options, subject, matches, subject.includesShared);
     const filter = { tenant, subjectName: name, deploymentId: deployment?.id };
     const requestHash = valueIdOf(JSON.stringify([filter, value]));
     const place = placeIn(tenant, deployment?.module ?? null);
@@ -162,7 +161,7 @@ export class Erasure {
       deployment === null ? request : { ...request, scope: [place] },
     );
     const undeclared = matches.length === 0 ? await this.#undeclared(subject) : [];
-    const warnings = [...undeclared, ...doubtsOf(chosen), ...erased.warnings];
+    const warnings = [...undeclared, ...otherKeyWarnings(chosen), ...erased.warnings];
     return { matched: matches.length - spared.length, ...erased, warnings };
   }
 
@@ -295,16 +294,8 @@ async function eraseFound(
   await eraseInstanceRows(transaction, ids);
 }
 
-function doubtsOf(instances: readonly JudgedInstance[]): readonly string[] {
+function otherKeyWarnings(instances: readonly JudgedInstance[]): readonly string[] {
   const otherKeys = [...new Set(instances.flatMap((instance) => instance.otherKeys))].join(', ');
-  return [
-    ...instances.flatMap(({ id, doubt }) =>
-      doubt === null
-        ? []
-        : `The instance ${id} ${KEPT_BECAUSE[doubt]}. Only keepShared (--keep-shared) keeps it.`,
-    ),
-    ...(otherKeys === ''
-      ? []
-      : [`The instances have other subject keys too, which may name other people: ${otherKeys}.`]),
-  ];
+  if (otherKeys === '') return [];
+  return [`The instances have other subject keys too, which may name other people: ${otherKeys}.`];
 }

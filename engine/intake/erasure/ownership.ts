@@ -31,19 +31,19 @@ export interface JudgedInstance extends DescribedInstance {
   readonly otherKeys: readonly string[];
 }
 
-/** Takes instances from `ids` until one request has enough to erase. With `keepsShared`, those in doubt are spared. */
+/** Takes instances from `ids` until one request has enough to erase. Without `includesShared`, those in doubt are spared. */
 export async function chooseInstances(
   options: AddresseeOptions,
   person: Person,
   ids: readonly string[],
-  keepsShared: boolean,
+  includesShared: boolean,
 ): Promise<Record<'chosen' | 'spared', readonly JudgedInstance[]>> {
   const [chosen, spared]: [JudgedInstance[], JudgedInstance[]] = [[], []];
   for (let from = 0; from < ids.length && chosen.length < MAX_ERASED_INSTANCES;) {
     const some = ids.slice(from, from + MAX_ERASED_INSTANCES - chosen.length);
     for (const instance of await describeInstances(options.database, some)) {
       const judged = await judge(options, person, instance);
-      (keepsShared && judged.doubt !== null ? spared : chosen).push(judged);
+      (includesShared || judged.doubt === null ? chosen : spared).push(judged);
     }
     from += some.length;
   }

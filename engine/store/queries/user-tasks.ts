@@ -70,6 +70,7 @@ export type UserTaskFilter = FilterOf<typeof lists.userTasks> & Filter<FurtherFi
 interface FurtherFilters {
   outcomes: readonly UserTaskOutcome[];
   callId: number;
+  tokenId: number;
   instances: readonly InstanceRef[];
   businessKeys: readonly string[];
   tenants: readonly string[];
@@ -102,6 +103,7 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
   ids: bound('id = ANY (?::uuid[])'),
   outcomes: bound('outcome = ANY (?::text[])'),
   callId: bound(`${CALL_ID} = ?`),
+  tokenId: bound('token_id = ?'),
   instances: (instances) => inInstancesSql(CALL_ID, instances),
   businessKeys: (keys) => [`(instance_id, ${CALL_ID}) IN (${CALLS_BY_BUSINESS_KEYS})`, [...keys], [...keys]],
   tenants: bound('tenant = ANY (?::text[])'),

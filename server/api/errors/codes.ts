@@ -32,8 +32,9 @@ export const serverCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'The variables do not fit the form of the task or request. `fields` says what is wrong with each.',
-    remedy: 'Nothing was changed, and a task is still open. Correct the values and send them again.',
+      'The variables do not fit the form of the task or request, or it has no form and takes none. `fields` says what is wrong with each.',
+    remedy:
+      'Nothing was changed, and a task is still open. Correct the values and send them again. To let a task take values, give it a form or an `output`.',
   },
   'SUTRA.HTTP.LISTEN_FAILED': {
     httpStatus: 500,

@@ -25,8 +25,15 @@ export type Authority =
       readonly issuerName?: string;
       readonly subject: string;
       readonly name: string;
+      readonly nameFault?: NameFault;
       readonly groups: readonly string[];
     };
+
+/** Says why a token's claim, the configured `name-claim`, does not name its holder. */
+export interface NameFault {
+  readonly kind: 'absent' | 'unverified';
+  readonly claim: string;
+}
 
 export interface Caller {
   /** There is no principal while authentication is off, nor on a public route. */

@@ -45,6 +45,11 @@ export type Grant = keyof typeof rows;
 export const grantRows: Readonly<Record<Grant, GrantRow>> = rows;
 export const GRANTS = Object.keys(rows) as readonly Grant[];
 
+export function holds(role: Role, grant: Grant): boolean {
+  const { roles } = grantRows[grant];
+  return role === 'admin' || roles === 'all' || roles.includes(role);
+}
+
 export function needsAdminKey(grant: Grant): boolean {
   return grantRows[grant].needsAdminKey === true;
 }

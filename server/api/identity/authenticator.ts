@@ -5,6 +5,7 @@
  * I2 Only valid credentials get a session, and there are at most `MAX_SESSIONS`. Wrong ones are not remembered.
  * I3 A session ends when its credential expires or is revoked, when its principal changes, or when its worker's tenants are removed.
  * I4 A credential is refused only after a fresh read, so a key works on every replica as soon as it is created.
+ * I5 Whoever may do user tasks has a linked principal's name, or the configured claim's. Under another, `excluded-users` would miss them.
  */
 import type { IncomingMessage } from 'node:http';
 import { v5, NIL } from 'uuid';
@@ -12,7 +13,8 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { OidcSettings, Settings } from '../../../config/settings.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import type { Authority, Guard, Principal, Session } from '../http/access.ts';
+import type { Authority, Guard, NameFault, Principal, Session } from '../http/access.ts';
+import { holds } from '../http/grants.ts';
 import { anonymousSessions } from './anonymous.ts';
 import type { TokenHolder } from './claims.ts';
 import { credentialsOf, digestOf, digestOfSecret, KEY_PREFIX } from './credentials.ts';
@@ -166,13 +168,15 @@ export class Authenticator {
   }
 
   /** Builds a token's principal. Its grants come only from the linked principal and the mapped groups. */
-  #principalOf({ issuerName = 'oidc', subject, name, groups }: TokenHolder): Principal | string {
+  #principalOf({ issuerName = 'oidc', subject, name, nameFault, groups }: TokenHolder): Principal | string {
     const { groupGrants = [] } = this.#oidc ?? {};
     const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
     const stored = this.directory.linkedTo(subject);
     if (stored === undefined) {
       if (grants.length === 0)
         return `the token's subject ${JSON.stringify(subject)} is not linked to a principal`;
+      const refusal = nameFault === undefined ? null : nameRefusal(nameFault, grants);
+      if (refusal !== null) return refusal;
       // No stored principal's name has a colon, so this name cannot be mistaken for another user's in an assignment.
       return { id: this.idOfSubject(subject), name: `${issuerName}:${name}`, groups, grants };
     }
@@ -197,6 +201,16 @@ export class Authenticator {
     this.#sessions.get(digest)?.session.end();
     this.#sessions.delete(digest);
   }
+}
+
+/** Returns null for the token of a program, such as a worker, which has no address and can cast no vote (I5). */
+function nameRefusal({ kind, claim }: NameFault, grants: Principal['grants']): string | null {
+  const named = `claim ${JSON.stringify(claim)}, which names its user (name-claim)`;
+  const orLink = 'or link the subject to a principal';
+  if (kind === 'unverified')
+    return `the provider has not verified the token's ${named}: have it verified, ${orLink}`;
+  if (!grants.some(({ role }) => holds(role, 'user-tasks:work'))) return null;
+  return `the token has no usable ${named}: have the provider put it into access tokens, ${orLink}`;
 }
 
 function enabled({

@@ -1,5 +1,6 @@
 /** Reads who a token stands for from its claims, once its signature is verified. */
 import type { Issuer } from '../../../config/issuers.ts';
+import type { NameFault } from '../http/access.ts';
 
 type Claims = Readonly<Record<string, unknown>>;
 
@@ -8,7 +9,9 @@ export interface TokenHolder {
   /** The name of an additional issuer. It is absent for the main one, `sutra.auth.oidc.issuer`. */
   readonly issuerName?: string;
   readonly subject: string;
+  /** This is the subject if the token has no name. Read `nameFault` before you believe it. */
   readonly name: string;
+  readonly nameFault?: NameFault;
   readonly groups: readonly string[];
 }
 
@@ -23,8 +26,7 @@ export function holderOf(
     return `the token's claim "${audienceClaim}" is not accepted`;
   const subject = claims['sub'];
   if (!isName(subject)) return 'the token has no usable claim "sub"';
-  const given = claimAt(claims, nameClaim);
-  const name = isName(given) && isVerified(claims, nameClaim, given) ? given : subject;
+  const named = nameIn(claims, nameClaim, subject);
   const groups =
     groupsClaim === null
       ? []
@@ -33,11 +35,34 @@ export function holderOf(
         );
   if (issuerName !== null) {
     const own = (text: string): string => `${issuerName}:${text}`;
-    return { issuerName, subject: own(subject), name, groups: groups.map(own) };
+    return { issuerName, subject: own(subject), ...named, groups: groups.map(own) };
   }
   const isOwn = (text: string): boolean => !otherNames.some((other) => text.startsWith(`${other}:`));
   if (!isOwn(subject)) return "the token's subject begins with the name of another issuer";
-  return { subject, name, groups: groups.filter(isOwn) };
+  return { subject, ...named, groups: groups.filter(isOwn) };
+}
+
+function nameIn(claims: Claims, claim: string, subject: string): Pick<TokenHolder, 'name' | 'nameFault'> {
+  const name = claimAt(claims, claim);
+  if (!isName(name)) return { name: subject, nameFault: { kind: 'absent', claim } };
+  // The provider vouches for the subject, even if that repeats an unverified address.
+  if (claim === 'sub' || isVerified(claims, claim, name)) return { name };
+  return { name, nameFault: { kind: 'unverified', claim } };
+}
+
+/** Source: OpenID Connect Core 5.4. Only the claims that can name a person are listed. */
+const SCOPE_OF_CLAIM = new Map([
+  ['email', 'email'],
+  ['phone_number', 'phone'],
+  ['name', 'profile'],
+  ['nickname', 'profile'],
+  ['preferred_username', 'profile'],
+]);
+
+/** Adds the scope without which a provider leaves the name out of its tokens. */
+export function withScopeOfName(scope: string, nameClaim: string): string {
+  const needed = SCOPE_OF_CLAIM.get(nameClaim);
+  return needed === undefined || scope.split(' ').includes(needed) ? scope : `${scope} ${needed}`;
 }
 
 /** Entra ID leaves the groups out of a token when there are over 200, and says so. */

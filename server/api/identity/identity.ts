@@ -1,5 +1,4 @@
 /** Authentication, principals and the audit log of one engine, as one service. */
-import { isLoopback } from '../../../base/http/loopback.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -12,7 +11,7 @@ import { People } from './people.ts';
 import { Principals } from './principals.ts';
 
 export interface IdentityOptions {
-  readonly settings: Pick<Settings, 'admin' | 'audit' | 'auth' | 'http'>;
+  readonly settings: Pick<Settings, 'admin' | 'audit' | 'auth'>;
   readonly database: Database;
   /** The `fetch` function for requests to the identity provider. */
   readonly fetch: typeof fetch;
@@ -56,11 +55,7 @@ export class Identity implements Service {
     const { isRequired, directory } = this.authenticator;
     await this.audit.start();
     this.#provider?.start();
-    if (!isRequired) {
-      if (!isLoopback(settings.http.host))
-        log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
-      return;
-    }
+    if (!isRequired) return;
     await directory.refresh();
     if (settings.admin.apiKey === null && this.#provider === null && !directory.hasKeys)
       log.warn('auth.locked-out', {
@@ -83,7 +78,3 @@ export class Identity implements Service {
     };
   }
 }
-
-const OPEN_NOTICE =
-  'sutra.auth.mode is off, and other machines can reach this address. Anybody who reaches it can read and set variables, ' +
-  'start and cancel instances, and fetch and complete tasks, in every tenant. Set sutra.auth.mode to required (docs/reference/security.md)';

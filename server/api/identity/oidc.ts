@@ -13,7 +13,7 @@ import { within } from '../../../base/within.ts';
 import { providerUrlProblem, type Issuer } from '../../../config/issuers.ts';
 import type { OidcSettings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import { holderOf, lacksGroups, type TokenHolder } from './claims.ts';
+import { holderOf, lacksGroups, withScopeOfName, type TokenHolder } from './claims.ts';
 
 /** Signing keys, and a token that they verified, are trusted this long before they are checked again. */
 export const TRUST_MS = 300_000;
@@ -124,8 +124,9 @@ export class OidcProviders {
 
   /** Returns null if no client is configured, or the provider has no login. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
   async browserLogin(): Promise<BrowserLogin | null> {
-    const { issuer, clientId, scope, audience } = this.#settings;
+    const { issuer, clientId, nameClaim, audience } = this.#settings;
     if (clientId === null) return null;
+    const scope = withScopeOfName(this.#settings.scope, nameClaim);
     const found = await this.#first.discover();
     const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint } = found;
     if (authorizationEndpoint === null || tokenEndpoint === null) return null;

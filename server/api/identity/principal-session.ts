@@ -5,7 +5,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { RoleGrant } from '../../../config/roles.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authority, Principal, Session } from '../http/access.ts';
-import { grantRows, type Grant } from '../http/grants.ts';
+import { grantRows, holds, type Grant } from '../http/grants.ts';
 
 export class PrincipalSession implements Session {
   readonly principal: Principal;
@@ -63,7 +63,7 @@ function scopeOf(grants: readonly RoleGrant[], grant: Grant): Scope {
   const { roles, isGlobal } = grantRows[grant];
   if (roles === 'all') return null;
   const entries = grants
-    .filter(({ role }) => role === 'admin' || roles.includes(role))
+    .filter(({ role }) => holds(role, grant))
     .map(({ tenant, module, channels }) => ({ tenant, module, channels }));
   if (entries.some(({ tenant, module, channels }) => (tenant ?? module ?? channels) === null)) return null;
   return isGlobal === true ? [] : entries;

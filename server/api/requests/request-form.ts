@@ -3,10 +3,7 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { requiredBooleansOf } from '../../../definitions/notations/forms/schema-form.ts';
 import type { RequestStart } from '../../../engine/intake/requests/request-starts.ts';
-import { checked } from '../user-tasks/user-tasks.ts';
-
-/** A start without a form takes no fields, because a requester must not choose the variables. */
-const NO_FIELDS: Form = { id: '', path: null, schema: { components: [] }, jsonSchema: null };
+import { checked } from '../user-tasks/submission.ts';
 
 function formOf({ model, formId }: RequestStart): Form | null {
   return formId === null ? null : (model.forms.get(formId) ?? null);
@@ -14,8 +11,7 @@ function formOf({ model, formId }: RequestStart): Form | null {
 
 /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
 export function checkedFields(start: RequestStart, submitted: Context): Context {
-  const form = formOf(start) ?? NO_FIELDS;
-  return checked({ form, shown: {}, stored: {} }, submitted, {});
+  return checked({ form: formOf(start), shown: {}, stored: {} }, submitted, {});
 }
 
 export function formView(form: Form | null): object | null {

@@ -15,7 +15,7 @@ import { erasureView } from '../views/erasure-view.ts';
 import * as about from './concerns.ts';
 import { ownerOf } from './operations/request.ts';
 import { instanceParams, uuidOf } from './path-parameters.ts';
-import { dryRun as anyDryRun, object, orNull, text, whole } from './request-fields.ts';
+import { dryRun as anyDryRun, object, orNull, retiredField, text, whole } from './request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from './rest-route.ts';
 
 const dryRun = anyDryRun.describe('Nothing is erased; the answer says what would be.');
@@ -36,11 +36,12 @@ const subjectRequest = object({
   subjectName: text(MAX_PATH_LENGTH).describe('A variable that is declared a subject key.'),
   value: text(2_000).describe('Its value, as a string also if it is a number.'),
   deploymentId: orNull(text(100)).describe('Only instances of this deployment, and messages of its module.'),
-  keepShared: z
+  keepShared: retiredField('Shared instances are kept, unless includeShared is true.'),
+  includeShared: z
     .boolean()
     .default(false)
     .describe(
-      "Keeps and lists the instances that also concern other people, or no longer have this person's value.",
+      "Also erases the instances that concern other people too, or no longer have this person's value. Otherwise they are kept and listed.",
     ),
   dryRun,
   maxRows,
@@ -110,7 +111,7 @@ export const erasureRoutes: readonly RestRoute[] = [
         });
       }
       const found = await erasure.ofSubject(
-        { tenant, name, value, deployment, keepsShared: body.keepShared },
+        { tenant, name, value, deployment, includesShared: body.includeShared },
         requestOf(call),
       );
       operations.wake();

@@ -134,7 +134,14 @@ export const namedTypes = z
   .optional()
   .describe('The strings at these paths, such as `order.due` or `value.due` of a record, get these types.');
 
-export const keepTypes = z
-  .boolean()
-  .default(false)
-  .describe('A string in the place of a date, a time or a duration is read as one.');
+/** A switch whose `true` always holds. As with a retired setting, `false` is refused, because the opposite would happen. */
+export function retiredField(reason: string): z.ZodOptional<z.ZodLiteral<true>> {
+  return z
+    .literal(true, `is retired, and can only be true. ${reason} Leave it out`)
+    .optional()
+    .meta({ deprecated: true, description: `It does nothing. ${reason}` });
+}
+
+export const keepTypes = retiredField(
+  'A string in the place of a date, a time or a duration is always read as one.',
+);

@@ -3,10 +3,12 @@
  *
  * A1 A principal completes a task in its own name, whomever it names. So an operator gains no second vote.
  * A2 A principal with `actsForUsers` completes it in the name of the person, and is recorded beside them.
+ * A3 No other principal may name a person at a task with `completed-by`, if the package excludes users. That person would keep a vote.
  */
+import { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
-import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { Caller, Principal } from '../http/access.ts';
 import type { Services } from '../services.ts';
 
@@ -39,28 +41,26 @@ function checkedNames(command: UserTaskStimulus): readonly (string | null | unde
   return [command.kind === 'assignUserTask' ? command.assignee : command.settings.assignee];
 }
 
-/** The ids of the principals that were checked for each package, so that the log has one warning for each pair. */
-const checkedIds = new WeakMap<PackageModel, Set<string>>();
+/** @param named the user whom the completion names @throws EngineError SUTRA.AUTH.FORBIDDEN (A3) */
+export function refuseUnrecordedUser(
+  principal: Principal,
+  named: string | null,
+  { model, node }: TaskPlace,
+): void {
+  if (named === null || named === principal.name || principal.actsForUsers === true) return;
+  if (node.details?.completedBy === undefined || !excludesUsers(model)) return;
+  const message =
+    `the task ${node.id} would record ${principal.name} and not the named user, who could then approve again; ` +
+    'leave out user, or give a portal actsForUsers';
+  throw new EngineError('SUTRA.AUTH.FORBIDDEN', message);
+}
 
-/** Warns that a principal which has named another user is recorded in that user's place, if the package excludes users. */
-export function warnOfNamedUser(log: Log, principal: Principal, model: PackageModel): void {
-  const ids = checkedIds.get(model) ?? new Set();
-  if (ids.has(principal.id)) return;
-  checkedIds.set(model, ids.add(principal.id));
-  const excludesUsers = [...model.processes.values()].some(({ nodes }) =>
+function excludesUsers({ processes }: PackageModel): boolean {
+  return [...processes.values()].some(({ nodes }) =>
     [...nodes.values()].some(
       (node) =>
         node.kind === 'userTask' &&
         node.details?.settings.some(([name]) => name === 'excludedUsers') === true,
     ),
   );
-  if (!excludesUsers) return;
-  log.warn('user-task.named-user-not-recorded', {
-    principal: principal.name,
-    tenant: model.identity.tenant,
-    module: model.identity.module,
-    notice:
-      'The principal has named another user, but completed-by records the principal, so excluded-users does not stop that user from approving again. ' +
-      'If the principal is a portal, give it actsForUsers (docs/reference/user-tasks.md#portals)',
-  });
 }

@@ -8,11 +8,7 @@
  * U3 While authentication is off every caller has all grants, and may say who they are.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { withoutFields } from '../../../base/operate/form-fields.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
-import { earlierEntriesOf } from '../../../definitions/package/user-tasks/earlier-entries.ts';
-import { checkForm } from '../../../engine/codec/form-check.ts';
-import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
 import type { RowOrigins } from '../../../engine/codec/form-rows.ts';
 import type {
   UserTaskCommand,
@@ -45,13 +41,14 @@ import {
   type SearchPage,
   type ValueQuery,
 } from '../views/value-search.ts';
-import { completerOf, warnOfNamedUser, withPeople } from './acting.ts';
+import { completerOf, refuseUnrecordedUser, withPeople } from './acting.ts';
 import { readPersonalPage } from './personal-page.ts';
+import { checked, isOfOtherEngine } from './submission.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
 import { keptSummaryHas, readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
-export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity' | 'log'>;
+export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity'>;
 
 export interface Completion {
   readonly variables: Context;
@@ -61,7 +58,7 @@ export interface Completion {
   readonly notes?: Context;
   /** The user from whom the request claims to come. */
   readonly user?: string | null;
-  /** Camunda checks no form when a task is completed, so its APIs check it only for callers who cannot set variables anyway. */
+  /** Set by the Camunda APIs. The form of another engine's model is then checked only for callers who cannot set variables anyway. */
   readonly isFormOptional?: boolean;
 }
 
@@ -158,7 +155,7 @@ export class UserTasks {
   /** @throws EngineError SUTRA.USER_TASK.ALREADY_ASSIGNED */
   async claim(id: string, assignee: string): Promise<UserTaskRow> {
     const task = await this.#findToChange(id, assignee);
-    await this.#noteNamed(task, assignee);
+    this.#noteNamed(assignee);
     return this.#assign(task, assignee, {
       user: this.#caller.principal?.name ?? assignee,
       unlessOtherThan: assignee,
@@ -204,9 +201,11 @@ export class UserTasks {
     const isPortal = principal?.actsForUsers === true && this.#holds('instances:write', task);
     // The Camunda APIs name a person only when they assign the task.
     const person = user ?? (isPortal ? task.assignee || null : null);
-    await this.#noteNamed(task, person);
-    const isChecked = !(isFormOptional && this.#holds('instances:write', task));
-    const reading = isChecked ? await this.read(task) : null;
+    this.#noteNamed(person);
+    const isUnchecked =
+      isFormOptional && this.#holds('instances:write', task) && (await isOfOtherEngine(this.#services, task));
+    const reading = isUnchecked ? null : await this.read(task);
+    if (principal !== null && reading !== null) refuseUnrecordedUser(principal, person, reading.place);
     const written = reading === null ? variables : checked(reading, variables, rows);
     const summary = reading && (await summaryToKeep(this.#services, task, reading, variables));
     return this.#send(task, {
@@ -220,14 +219,11 @@ export class UserTasks {
     });
   }
 
-  /** Adds the user whom a portal names to the audit log. Any other principal may get a warning. */
-  async #noteNamed(task: UserTaskRow, named: string | null): Promise<void> {
+  /** Adds the user whom a portal names to the audit log. */
+  #noteNamed(named: string | null): void {
     const { principal } = this.#caller;
-    const { identity, deployments, log } = this.#services;
-    if (principal === null || named === null || named === principal.name) return;
-    if (principal.actsForUsers === true) return identity.audit.noteUser(this.#call, named);
-    const model = await deployments.model(task.deploymentId);
-    if (model !== null) warnOfNamedUser(log, principal, model);
+    if (principal?.actsForUsers === true && named !== null && named !== principal.name)
+      this.#services.identity.audit.noteUser(this.#call, named);
   }
 
   /** A completed task shows only its summary, and that only to its completer. */
@@ -312,24 +308,6 @@ export class UserTasks {
 
 function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand {
   return { tokenId, partId, listedAssignee: assignee };
-}
-
-/** Returns the values that the form writes. @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
-export function checked(
-  { form, place, ...data }: Pick<TaskReading, 'form' | 'shown' | 'stored'> & Partial<TaskReading>,
-  submitted: Context,
-  origins: RowOrigins,
-): Context {
-  if (form === null) return submitted;
-  const earlier = place ? earlierEntriesOf(place, form, data.shown).answers : [];
-  const stored = withoutFields(data.stored, earlier);
-  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins });
-  if (errors.length === 0) return variables;
-  const named = errors
-    .slice(0, 5)
-    .map(({ field, message }) => `${field === '' ? 'the form' : field} ${message}`);
-  const attributes = { fields: errors.slice(0, MAX_FIELD_ERRORS) };
-  throw new EngineError('SUTRA.USER_TASK.FORM_INVALID', named.join('; '), { attributes });
 }
 
 export function taskNotFound(id: string): EngineError {

@@ -204,10 +204,17 @@ export function readUserTask(context: ReadContext, draft: NodeDraft, base: Activ
   if (source === null) {
     rejectQ(context, element, ['alias'], 'no message completes it; add q:source');
   }
+  const { details } = readUserTaskDetails(context, element);
+  const isFormComputed = details?.settings.some(
+    ([name, value]) => name === 'formKey' && typeof value !== 'string',
+  );
+  const writesOnlyFields =
+    !context.rules.isOfOtherEngine && details?.output === undefined && isFormComputed !== true;
   return {
     ...base,
     kind: 'userTask',
-    ...readUserTaskDetails(context, element),
+    ...(details && { details }),
+    ...(writesOnlyFields && { writesOnlyFields }),
     ...readTaskListeners(context, draft, base),
     source,
     aliases: source === null ? [] : readAliases(context, element),

@@ -155,7 +155,7 @@ export class FlowUses {
         isMerged: node.kind !== 'userTask',
       }));
       // A user task writes nothing but the fields of its form.
-      if (node.kind === 'userTask' && fields.length > 0) return fields;
+      if (node.kind === 'userTask' && (fields.length > 0 || node.writesOnlyFields === true)) return fields;
       return [...fields, access];
     });
     return [...unnamed, ...named];

@@ -45,6 +45,7 @@ export const moveRoute = defineRoute({
     'SUTRA.CORE.MOVE_TARGET_UNKNOWN',
     'SUTRA.CORE.MOVE_TARGET_INVALID',
     'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
+    'SUTRA.CORE.TYPE_NOT_KEPT',
   ],
   auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
   handle: (call, { instances }) => {

@@ -4,13 +4,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
-import {
-  lostTypes,
-  lostTypeWarnings,
-  withNamedTypes,
-  withTypesOf,
-  type NamedTypes,
-} from '../../../../engine/core/keep-types.ts';
+import { withNamedTypes, withTypesOf, type NamedTypes } from '../../../../engine/core/keep-types.ts';
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
@@ -110,14 +104,8 @@ export const dataStoreRoutes: readonly RestRoute[] = [
       const name = { tenant: tenantOfStore(services, scope, query.tenant, params.store), ...params };
       const record = await readDataRecord(services.database, name);
       const stored = record && (parseWithValues(record.value) as Value);
-      const value = typedValue(body.keepTypes ? stored : null, body.value, body.types);
-      const warnings = body.keepTypes
-        ? []
-        : lostTypeWarnings(
-            lostTypes(() => stored, { value }),
-            'record',
-          );
-      return recordAnswer(await putDataRecord(services.database, name, encodeValue(value)), warnings);
+      const value = typedValue(stored, body.value, body.types);
+      return recordAnswer(await putDataRecord(services.database, name, encodeValue(value)));
     },
   }),
   defineRoute({
@@ -162,12 +150,8 @@ function typedValue(stored: Value, value: Value, types: NamedTypes | undefined):
   }
 }
 
-function recordAnswer({ value, ...record }: DataRecord, warnings: readonly string[] = []): Answer {
-  return jsonAnswer(200, {
-    ...record,
-    value: parseWithValues(value),
-    ...(warnings.length > 0 && { warnings }),
-  });
+function recordAnswer({ value, ...record }: DataRecord): Answer {
+  return jsonAnswer(200, { ...record, value: parseWithValues(value) });
 }
 
 function recordNotFound({ tenant, store, key }: RecordName): EngineError {

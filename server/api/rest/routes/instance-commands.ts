@@ -81,11 +81,11 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
     codes: [...COMMAND_CODES, 'SUTRA.CORE.TYPE_NOT_KEPT', 'SUTRA.CORE.VARIABLE_AMBIGUOUS'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: (call, { instances }) => {
-      const { tokenId, elementId, variables, types, keepTypes: keepsTypes } = call.body;
+      const { tokenId, elementId, variables, types } = call.body;
       return answerCommand(
         instances,
         call,
-        { kind: 'setVariables', tokenId, elementId, variables, types, ...(keepsTypes && { keepsTypes }) },
+        { kind: 'setVariables', tokenId, elementId, variables, types, keepsTypes: true },
         call.body,
       );
     },

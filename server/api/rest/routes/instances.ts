@@ -25,6 +25,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { completerOf, withPeople } from '../../user-tasks/acting.ts';
+import { checkedAtToken } from '../../user-tasks/submission.ts';
 import { listedInstances } from '../../views/instance-tree.ts';
 import {
   snapshotView,
@@ -202,15 +203,23 @@ export const instanceRoutes: readonly RestRoute[] = [
     grant: 'instances:write',
     operationId: 'completeUserTask',
     tag: 'instances',
-    summary: 'Completes the user task at which the token waits; `variables` merge into its scope.',
+    summary: 'Completes the user task at which the token waits; `variables` go into its output or scope.',
     params: tokenParams,
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
-    codes: [...COMMAND_CODES, 'SUTRA.USER_TASK.USER_EXCLUDED', 'SUTRA.USER_TASK.USER_REQUIRED'],
-    handle: async (call, { database, instances, identity }) => {
+    codes: [
+      ...COMMAND_CODES,
+      'SUTRA.USER_TASK.FORM_INVALID',
+      'SUTRA.USER_TASK.USER_EXCLUDED',
+      'SUTRA.USER_TASK.USER_REQUIRED',
+    ],
+    handle: async (call, services) => {
+      const { database, instances, identity } = services;
       const { caller, params, body } = call;
+      const { id: instanceId, tokenId } = params;
+      const written = await checkedAtToken(services, { instanceId, tokenId }, body.variables);
       const completer = caller.principal && completerOf(caller.principal, null);
-      const command = { kind: 'completeUserTask', tokenId: params.tokenId, ...completer, ...body } as const;
+      const command = { kind: 'completeUserTask', tokenId, ...completer, variables: written } as const;
       const instance = completer && (await readInstance(database, params.id));
       return answerCommand(
         instances,

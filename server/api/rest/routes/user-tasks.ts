@@ -17,6 +17,7 @@ import {
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { assigneeWarnings, knownPeople } from '../../identity/known-people.ts';
+import { takesAnyVariables } from '../../user-tasks/submission.ts';
 import { MAX_COUNTED, UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -155,6 +156,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
         variables: shown,
         hiddenVariables,
         form: form && { id: form.id, source, schema: form.schema },
+        ...(takesAnyVariables(form, place) && { takesAnyVariables: true }),
         ...(yesOrNoFields.length > 0 && { yesOrNoFields }),
         ...(earlierEntries.answers.length + earlierEntries.data.length > 0 && { earlierEntries }),
         ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),

@@ -36,7 +36,7 @@ const erased = {
   },
   'keptInstances?': {
     ...instances,
-    description: 'Only in a dry run: the instances that `keepShared` keeps.',
+    description: 'Only in a dry run: the instances that only `includeShared` would erase.',
   },
   rowCounts: {
     type: 'object',

@@ -514,7 +514,7 @@ const recordName: Readonly<Record<string, Schema>> = { tenant: text, store: text
 const dataStores: Readonly<Record<string, Schema>> = {
   RecordSummary: object({ ...recordName, sizeBytes: count, createdAt: instant, updatedAt: instant }),
   RecordPage: page('records', 'RecordSummary'),
-  DataRecord: object({ ...recordName, value: anyJson, createdAt: instant, updatedAt: instant, ...warnings }),
+  DataRecord: object({ ...recordName, value: anyJson, createdAt: instant, updatedAt: instant }),
   RemovedRecord: object(recordName),
 };
 

@@ -78,6 +78,11 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
         schema: { type: 'object', description: 'For form-js.' },
       }),
     ),
+    'takesAnyVariables?': {
+      type: 'boolean',
+      description:
+        "The task has no form, but an output or another engine's rules. Any other task without a form takes no variables.",
+    },
     'labels?': {
       type: 'object',
       additionalProperties: text,
