@@ -247,7 +247,10 @@ class SdkTest(unittest.TestCase):
     def test_sends_a_list_of_messages(self):
         client, requests = self.counting_client()
         sent = client.send_many("/orders", [{"body": n % 3, "idempotency_key": f"order-{n % 3}"} for n in range(4)])
-        self.assertEqual((len(requests), [each.duplicate for each in sent]), (1, [False, False, False, True]))
+        # The engine takes a batch in any order, so either message with the repeated key can be the duplicate.
+        duplicates = [index for index, each in enumerate(sent) if each.duplicate]
+        self.assertIn(duplicates, ([0], [3]))
+        self.assertEqual((len(requests), sent[0].instance_id), (1, sent[3].instance_id))
         self.assertEqual(client.get_instance(sent[2].instance_id)["variables"]["order"], 2)
         quotes = client.send_many("/quotes", [{"body": {"count": n}} for n in range(3)])
         self.assertEqual([quote.reply["price"] for quote in quotes], [0, 3, 6])

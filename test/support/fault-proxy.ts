@@ -190,7 +190,12 @@ export class FaultProxy {
         const number = this.#count(this.#struck, kind);
         this.struckPaths.add(pathname);
         const end = isEndless(fault) ? NO_END : call.end;
-        const forward = (): Promise<ServerAnswer> => this.#forward(call.request, end.aborted ? null : end);
+        const forward = (): Promise<ServerAnswer> => {
+          if (!end.aborted) return this.#forward(call.request, end);
+          // Nothing cuts a fetch that was delayed beyond the end of its fault, so it is an ordinary poll.
+          if (kind === 'fetch') this.#notePoll(call.request, call);
+          return this.#forward(call.request, null);
+        };
         await faults[fault]({ ...call, number, end, forward });
       }
     } catch {

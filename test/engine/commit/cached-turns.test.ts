@@ -36,7 +36,7 @@ const files = packageFiles({
 const setTask = (assignment: string): string =>
   `UPDATE external_task SET held = true, ${assignment} WHERE instance_id = $1::uuid`;
 
-/** What happened, as SQL over the instance's id, and the verdict on the completion that follows. */
+/** What happened, as SQL over the instance's id and the key that the worker saw, and the verdict on the completion that follows. */
 const changes: readonly (readonly [what: string, sql: string, verdict: string])[] = [
   ['the lock has run out', setTask('visible_at = now()'), 'LOCK_LOST'],
   ['another worker has the lock', setTask(`lock_owner = 'other'`), 'LOCK_HELD'],
@@ -49,7 +49,7 @@ const changes: readonly (readonly [what: string, sql: string, verdict: string])[
   [
     'a result is recorded',
     `INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id)
-     SELECT tenant, module, channel, idempotency_key, instance_id FROM external_task WHERE instance_id = $1::uuid`,
+     SELECT tenant, module, channel, $2, instance_id FROM external_task WHERE instance_id = $1::uuid`,
     'DUPLICATE',
   ],
 ];
@@ -77,7 +77,10 @@ for (const target of testDatabases()) {
     }
 
     const sql = <Row>(text: string, task: TaskAnswer): Promise<Row[]> =>
-      query<Row>(engine.engine.database, text, [task.instanceId]);
+      query<Row>(engine.engine.database, text, [
+        task.instanceId,
+        ...(text.includes('$2') ? [task.idempotencyKey] : []),
+      ]);
 
     /** Fails unless the request began with a wrong guess; leaves the engine guessing again. */
     async function guessedWrongly(request: () => Promise<Answer>): Promise<Answer> {

@@ -196,9 +196,14 @@ services:
       return { id, messageId };
     },
     finish: async (client, { messageId }) => {
-      const again = await client.send({ reference: 'O-1', amount: 12 }, { 'idempotency-key': 'P-1' });
-      assert.deepEqual([again.messageId, again.duplicate], [messageId, true]);
-      await client.work();
+      const { messages } = await client.get('/admin/buffered-messages');
+      assert.ok(messages.some(({ id }) => id === messageId));
+      // The repeat is held until the instance has taken the first message.
+      const [again] = await Promise.all([
+        client.send({ reference: 'O-1', amount: 12 }, { 'idempotency-key': 'P-1' }),
+        client.work(),
+      ]);
+      assert.equal(again.duplicate, true);
     },
     variables: { payment: { reference: 'O-1', amount: 12 } },
   },

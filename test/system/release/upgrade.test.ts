@@ -95,8 +95,7 @@ for (const release of releases) {
         if (isRotated && !isEncrypted) await rekey(database.env, 'k1');
         if (isRotated) await rekey(database.env, 'k2', 'k1');
         const keys = isRotated || isEncrypted ? keysEnv(isRotated ? 'k2' : 'k1') : {};
-        // The sender of a buffered message is held for its reply, and the stories wait that out.
-        env = { ...database.env, ...lastingEnv(release.format), ...keys, SUTRA_HTTP_MAX_HOLD: 'PT8S' };
+        env = { ...database.env, ...lastingEnv(release.format), ...keys };
         const statuses = new Map(
           told.map(({ name, laterPeerStatus = 200 }) => [`/${name}`, laterPeerStatus]),
         );

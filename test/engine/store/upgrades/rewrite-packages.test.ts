@@ -36,13 +36,17 @@ test('an edition below 5 is taken out, and needs no acceptance by itself', async
   assert.deepEqual([texts['package.yaml'], places, errors], [`${LABELS}audit: true # why\n`, [], []]);
 });
 
-test('every value gets its =, and those that would now be text are places to check', async () => {
+test('every value gets its =, and is a place to check', async () => {
   const flow = (equals) => `steps:
   - set: { a: ${equals}total, b: '${equals}"EUR"' }
   - set: { c: "${equals}4400-100", d: 5, e: =e }
   - choose: [{ when: a > 1, steps: [{ call: work, input: { id: ${equals}order.id } }] }]\n`;
   const { texts, places } = await rewrite({ 'flows/p.yaml': flow('') }, { edition: 6 });
-  assert.deepEqual([texts['flows/p.yaml'], places], [flow('='), ['flows/p.yaml:3']]);
+  assert.equal(texts['flows/p.yaml'], flow('='));
+  assert.deepEqual(
+    places,
+    [2, 2, 3, 4].map((line) => `flows/p.yaml:${line}`),
+  );
 });
 
 const OLD_FLOW = `steps:
