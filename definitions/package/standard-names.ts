@@ -107,3 +107,7 @@ export function* savedPackageSteps(
     }));
   return { model: exact.model, findings: [...exact.findings, ...reasons] };
 }
+
+export function isFlowPath(path: string): boolean {
+  return /^flows\/.*\.ya?ml$/.test(standardPath(path));
+}

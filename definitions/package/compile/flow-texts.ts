@@ -1,8 +1,9 @@
 import type { PackageFile } from '../../data/package-file.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
+import { isFlowPath } from '../standard-names.ts';
 
 export function flowFilesOf(files: readonly PackageFile[]): readonly PackageFile[] {
-  return files.filter(({ path }) => /^flows\/.*\.ya?ml$/.test(path));
+  return files.filter(({ path }) => isFlowPath(path));
 }
 
 /** Collects the strings that the flows have as values without `=`. */

@@ -9,10 +9,10 @@ import { Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import type { CompileOptions, PackageDraft } from '../package.ts';
 import { lintFiles, type LintOptions } from '../report/lint.ts';
-import { standardPath } from '../standard-names.ts';
+import { isFlowPath, standardPath } from '../standard-names.ts';
 import { fileKindOf } from './file-kinds.ts';
 import { knownVariables, NO_VARIABLES } from './known-variables.ts';
-import { isBpmnPath, isFlowPath } from './open-model.ts';
+import { isBpmnPath } from './open-model.ts';
 import { sampleOf } from './sample-message.ts';
 import { cellAt } from './tables/cell-at.ts';
 

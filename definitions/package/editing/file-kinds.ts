@@ -1,10 +1,10 @@
 /** Says how the editor creates, opens and changes each kind of file. */
 import type { Edit, EditableFile, FileKind, ShownModel } from '../../../base/operate/editor.ts';
 import type { PackageFile } from '../../model/package-model.ts';
-import { standardPath } from '../standard-names.ts';
+import { isFlowPath, standardPath } from '../standard-names.ts';
 import { applyEdit } from './apply-edit.ts';
 import { keepDialect } from './keep-dialect.ts';
-import { emptyModel, isBpmnPath, isFlowPath, openModel } from './open-model.ts';
+import { emptyModel, isBpmnPath, openModel } from './open-model.ts';
 import { applySchemaEdit, emptySchema, openSchema } from './schema-file.ts';
 import { applyTableEdit, emptyTable, openTable } from './tables/table-file.ts';
 

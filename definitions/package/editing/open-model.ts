@@ -22,17 +22,13 @@ import { layoutBpmn } from '../diagram/layout-bpmn.ts';
 import { flowPicture } from '../diagram/picture.ts';
 import { MAX_LAID_OUT_ELEMENTS } from '../diagram/process-diagram.ts';
 import { readIdentity, type IdentityReading } from '../identity.ts';
-import { standardPath, withStandardPaths } from '../standard-names.ts';
+import { isFlowPath, standardPath, withStandardPaths } from '../standard-names.ts';
 import { encodeLike } from './encode-like.ts';
 
 const DRAWABLE = new Set<string>([...FLOW_NODES, 'sequenceFlow']);
 
 export function isBpmnPath(path: string): boolean {
   return /^bpmn\/.*\.bpmn$/.test(standardPath(path));
-}
-
-export function isFlowPath(path: string): boolean {
-  return /^flows\/.*\.ya?ml$/.test(standardPath(path));
 }
 
 /** @param files all files of the model's package */
