@@ -93,8 +93,8 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         target.open().then((database) => TestEngine.start({ database })),
       ]);
       const files = {
-        'flows/bare.yaml': 'steps: [{ user-task: Check, assignee: ann }]',
-        'flows/offered.yaml': 'steps: [{ user-task: Check }]',
+        'flows/bare.yaml': 'steps: [{ user-task: Check, assignee: ann, output: entry }]',
+        'flows/offered.yaml': 'steps: [{ user-task: Check, output: entry }]',
       };
       for (const [name, form] of Object.entries(forms)) {
         const [id] = name.split('.');
@@ -330,7 +330,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
           await input('Your name')
             .fill('maria')
             .then(() => tab.confirm('Claim'));
-        assert.deepEqual(await complete(instanceId), { isSeen: true });
+        assert.deepEqual(await complete(instanceId), { entry: { isSeen: true } });
       }
       assert.equal((await list(engine, 'completedBy=maria')).length, 2);
     });
@@ -339,7 +339,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const instanceId = await begin('bare', {});
       await input('Variables to set').fill('{"note": "kept"}');
       await reload();
-      assert.deepEqual(await complete(instanceId), { note: 'kept' });
+      assert.deepEqual(await complete(instanceId), { entry: { note: 'kept' } });
       assert.deepEqual(await page.evaluate(() => Object.keys(sessionStorage)), []);
       await tab.go(`instances/${instanceId}`);
       await tab.see('1.0.0 (active)');

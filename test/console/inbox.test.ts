@@ -189,6 +189,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const task = await open(admin, 'file', { businessKey: 'F-1' });
       await tab.go(`tasks/${task.id}?title=file`);
       await tab.see('Claim the task before you complete it.');
+      assert.equal(await page.getByText('This task has no form').count(), 0);
       await assertPlain();
       await tab.button('Claim').click();
       await tab.button('Complete').click();

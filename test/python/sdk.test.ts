@@ -28,8 +28,9 @@ const files = {
     'steps: [{ start: labels, variable: label }, { reply: =label, content-type: application/octet-stream }]',
   'flows/order.yaml': 'steps: [{ start: orders, variable: order }]',
   'flows/plain.yaml': 'steps:\n  - call: plain\n    input: { n: =n }\n    output: result',
+  'forms/approve.json': '{"properties":{"approved":{"type":"boolean"}}}',
   'flows/review.yaml':
-    'steps: [{ id: approve, user-task: Approve }, { wait: { signal: go }, variable: news }]',
+    'steps: [{ id: approve, user-task: Approve, form: approve }, { wait: { signal: go }, variable: news }]',
   'flows/once.yaml': 'steps:\n  - call: once@1\n    input: { n: 1 }',
   'flows/charge.yaml': 'steps:\n  - call: charge@1\n    input: { n: 1 }',
 };

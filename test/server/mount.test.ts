@@ -67,7 +67,10 @@ function originOf(t, server) {
 for (const target of anyDatabase()) {
   const start = async (env = {}) => {
     const log = collectingLog();
-    const loaded = loadSettings({ env: { SUTRA_ADMIN_OPEN: 'true', ...env }, cwd: import.meta.dirname });
+    const loaded = loadSettings({
+      env: { SUTRA_AUTH_MODE: 'off', SUTRA_ADMIN_OPEN: 'true', ...env },
+      cwd: import.meta.dirname,
+    });
     return Object.assign(
       await startEngine({ ...loaded, log, database: await target.open(), listen: false }),
       { log },
@@ -91,13 +94,34 @@ for (const target of anyDatabase()) {
       return { server, handler, origin, url, api };
     };
 
-    it('has no port of its own, and warns that anybody may call it', () => {
+    it('has no port of its own', () => {
       assert.deepEqual([engine.port, engine.url], [0, '']);
       assert.ok(!process.getActiveResourcesInfo().includes('TCPServerWrap'));
-      engine.handler();
-      assert.match(engine.log.lines.join('\n'), /warn auth.off/);
       for (const prefix of ['flow', '/flow/', '/', '/a b', '/..', {}])
         assert.throws(() => engine.handler(prefix), TypeError);
+    });
+
+    it('cannot be mounted unless sutra.auth.mode is stated', async (t) => {
+      const unstated = await start({ SUTRA_AUTH_MODE: undefined });
+      t.after(() => unstated.stop());
+      assert.throws(() => unstated.handler('/flow'), { code: 'SUTRA.CONFIG.AUTH_MODE_MISSING' });
+    });
+
+    it('listens on an address that other machines reach only if sutra.auth.mode is stated', async (t) => {
+      const loaded = (env) =>
+        loadSettings({
+          env: { SUTRA_HTTP_PORT: '0', SUTRA_DATA_DIR: 'memory:', ...env },
+          cwd: import.meta.dirname,
+        });
+      for (const host of ['0.0.0.0', '::'])
+        await assert.rejects(startEngine(loaded({ SUTRA_HTTP_HOST: host })), {
+          code: 'SUTRA.CONFIG.AUTH_MODE_MISSING',
+          message: /can reach the host .* sutra\.auth\.mode/,
+        });
+      const stated = loaded({ SUTRA_HTTP_HOST: '0.0.0.0', SUTRA_AUTH_MODE: 'off' });
+      const open = await startEngine({ ...stated, log: collectingLog(), database: await target.open() });
+      t.after(() => open.stop());
+      assert.equal((await fetch(`http://127.0.0.1:${open.port}/sutra/instances`)).status, 200);
     });
 
     it('refuses settings with an unknown field', async () => {

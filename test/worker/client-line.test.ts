@@ -14,7 +14,8 @@ import { programArguments } from '../support/program.ts';
 
 const files = {
   'package.yaml': "labels: { tenant: default, module: shop, version: '1' }",
-  'flows/review.yaml': 'steps: [{ id: approve, user-task: Approve }, { id: file, user-task: File }]',
+  'flows/review.yaml':
+    'steps: [{ id: approve, user-task: Approve, output: answer }, { id: file, user-task: File }]',
 };
 
 const snakeCase = (name) => name.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);

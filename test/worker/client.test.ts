@@ -20,8 +20,9 @@ const files = {
   'flows/order.yaml': 'steps:\n  - start: orders\n    variable: order\n  - call: idle\n    input: { a: 1 }',
   'flows/quote.yaml':
     'steps:\n  - start: quotes\n    variable: asked\n  - reply: "={ price: asked.count * 3 }"',
+  'forms/approve.json': '{"properties":{"approved":{"type":"boolean"}}}',
   'flows/review.yaml':
-    'steps: [{ id: approve, user-task: Approve }, { wait: { signal: go }, variable: news }]',
+    'steps: [{ id: approve, user-task: Approve, form: approve }, { wait: { signal: go }, variable: news }]',
   'flows/job.yaml': 'steps:\n  - call: double\n    input: { n: =n }\n    output: twice',
 };
 

@@ -16,7 +16,12 @@ import {
   type StaticType,
 } from '../../feel/check/static-type.ts';
 import { outputLocalsOf } from '../../model/loop-definition.ts';
-import { messageTriggersOf, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import {
+  messageTriggersOf,
+  type FlowNode,
+  type ProcessDefinition,
+  type UserTask,
+} from '../../model/model.ts';
 import { readsAndWrites, takesAnyVariables, type Origin } from '../../model/variables/reads-and-writes.ts';
 import type { PayloadTypes } from './payload-types.ts';
 
@@ -44,6 +49,7 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
       path: [name],
       origin,
     } of writes) {
+      if (origin.kind === 'person' && takesNoValues(origin.task)) continue;
       origins.add(origin.kind);
       const type = typeOf(origin, node, payloads);
       if (name !== undefined) typesOf(name).push(type);
@@ -64,6 +70,13 @@ export function variablesOf(process: ProcessDefinition, payloads: PayloadTypes):
     written.get(name)?.push(anyType);
   const types = [...written].map(([name, each]) => [name, isOpen ? anyType : unionOf(each)] as const);
   return { types: new Map(types), isComplete: !isOpen };
+}
+
+function takesNoValues({ writesOnlyFields, details }: UserTask): boolean {
+  const hasForm =
+    (details?.formId ?? details?.inlineForm ?? details?.settings.find(([name]) => name === 'formKey')) !==
+    undefined;
+  return writesOnlyFields === true && !hasForm;
 }
 
 function typeOf(origin: Origin, node: FlowNode, payloads: PayloadTypes): StaticType {

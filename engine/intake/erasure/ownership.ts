@@ -72,7 +72,10 @@ async function judge(
   const valuesOf = (key: string): ReadonlySet<string> => textsAt({ scopes }, key);
   const own = valuesOf(name);
   const isShared = own.size > 1 || hasMoreValues(others.reduce((sum, key) => sum + valuesOf(key).size, 0));
-  const doubt = own.has(value) ? (isShared ? 'other-people' : null) : 'former-value';
+  // An instance that has only dropped the value, as a called flow does when it ends, is still this person's alone.
+  const isAlone = !isShared && (own.size === 0 || own.has(value));
+  const reason = own.has(value) ? 'other-people' : 'former-value';
+  const doubt = isAlone ? null : reason;
   return { ...instance, doubt, otherKeys: others.filter((key) => valuesOf(key).size > 0) };
 }
 

@@ -31,32 +31,28 @@ for (const target of anyDatabase())
       (await api.post(`/sutra/processes/${processId}/start`, { variables })).body.instanceId;
     const set = async (id, body) => (await api.post(`/sutra/instances/${id}/variables`, body)).body;
 
-    it('gives a variable its date back', async () => {
+    it('is not needed for a date, which stays one', async () => {
       const id = await start('bill');
-      const command = `sutra instance set ${id} bill={"parts":[{"due":"2020-01-31"}]}`;
-      const [, option] = /--keep-types.*\((--type .*)\)/.exec((await run(command)).stderr);
-      assert.equal((await run(`${command} ${option}`)).stderr, '');
+      const setDue = (due) => run(`sutra instance set ${id} bill={"parts":[{"due":"${due}"}]}`);
+      assert.match((await setDue('soon')).stderr, /bill.parts\[1\].due is a date/);
+      assert.equal((await setDue('2020-01-31')).stderr, '');
       await api.complete(await api.fetchTask('mail'), {});
       assert.equal((await api.instance(id)).variables.isLate, true);
     });
 
-    it('gives a record its duration back', async () => {
-      const put = async (more) => {
-        return (
+    it('is not needed for the duration of a record', async () => {
+      const put = async (term, more) =>
+        (
           await api.call('PUT', '/admin/data-stores/terms/records/a?tenant=test', {
-            value: { term: 'P3D' },
+            value: { term },
             ...more,
           })
         ).body;
-      };
-      await put({ types: { 'value.term': 'days-time-duration' } });
-      assert.equal((await put({ keepTypes: true })).warnings, undefined);
-      const { warnings } = await put();
-      assert.equal((await put()).warnings, undefined);
-      await put(JSON.parse(`{${/keepTypes.* with (.*)/.exec(warnings[0])[1]}}`));
-      assert.deepEqual((await put()).warnings, warnings);
+      await put('P3D', { types: { 'value.term': 'days-time-duration' } });
+      assert.deepEqual((await put('P4D')).value, { term: 'P4D' });
+      assert.equal((await put('long')).code, 'SUTRA.CORE.TYPE_NOT_KEPT');
       for (const types of [{ 'value.term': 'date' }, { term: 'date' }])
-        assert.equal((await put({ types })).code, 'SUTRA.CORE.TYPE_NOT_KEPT');
+        assert.equal((await put('P3D', { types })).code, 'SUTRA.CORE.TYPE_NOT_KEPT');
     });
 
     it('retries the stuck instances that a filter has left', async () => {

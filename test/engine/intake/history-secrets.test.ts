@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { testDatabases } from '../../support/database.ts';
 import { collectingLog, TestEngine, type TaskAnswer } from '../../support/engine.ts';
-import { flows, packageFiles, start } from '../../support/packages.ts';
+import { flows, packageFiles, start, OPEN_FORM, WITH_OPEN_FORM } from '../../support/packages.ts';
 
 const NAMES = ['alpha', 'beta', 'gamma', 'delta'] as const;
 const name = fc.constantFrom(...NAMES);
@@ -59,7 +59,7 @@ const step = fc.oneof(
     const kept = to === null ? '' : ` message="${to}"`;
     return `<serviceTask id="n#" implementation="channel:work"/><boundaryEvent id="b#" attachedToRef="n#"><errorEventDefinition id="d#">${extensions(`<q:caught code="other"${kept}/>`)}</errorEventDefinition></boundaryEvent>`;
   }),
-  fc.constant('<userTask id="n#"/>'),
+  fc.constant(`<userTask id="n#">${WITH_OPEN_FORM}</userTask>`),
   fc.option(expression, { nil: null }).map((param) => {
     const given = param === null ? '' : `<q:param name="given" expression="${feel(param)}"/>`;
     return `<callActivity id="n#" calledElement="inner">${extensions(given)}</callActivity>`;
@@ -89,6 +89,7 @@ function packageOf({ sensitive, receives, steps, isKeyed }: Model, run: string):
   const inner = extensions('<q:audit payload="true"/>');
   return packageFiles({
     module: `m${run}`,
+    files: OPEN_FORM,
     channels: `  - { name: in, transport: http, bind: "POST /channels/in-${run}", ack-mode: on-persist${isKeyed ? `, dedup-key: "string(payload)"` : ''} }
   - { name: work, transport: pull }
   - { name: out, transport: pull, direction: outbound }`,

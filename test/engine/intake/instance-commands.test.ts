@@ -3,15 +3,16 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type Answer, type InstanceAnswer } from '../../support/engine.ts';
-import { flows, packageFiles } from '../../support/packages.ts';
+import { flows, packageFiles, OPEN_FORM, WITH_OPEN_FORM } from '../../support/packages.ts';
 
 const adHoc = (attributes: string, condition = ''): string =>
   `<startEvent id="start"/>
-   <adHocSubProcess id="case" ${attributes}><userTask id="call-back"/><userTask id="refund"/>${condition}</adHocSubProcess>
+   <adHocSubProcess id="case" ${attributes}><userTask id="call-back">${WITH_OPEN_FORM}</userTask><userTask id="refund"/>${condition}</adHocSubProcess>
    <endEvent id="end"/>${flows('start -> case', 'case -> end')}`;
 
 const files = packageFiles({
   channels: '  - { name: unused, transport: pull }',
+  files: OPEN_FORM,
   processes: {
     loose: adHoc('ordering="Parallel" cancelRemainingInstances="false"'),
     strict: adHoc('ordering="Sequential"', '<completionCondition>isDone = true</completionCondition>'),

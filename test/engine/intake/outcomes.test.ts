@@ -245,7 +245,7 @@ for (const target of testDatabases()) {
       const instance = await engine.instance(body.instanceId);
       const [token] = instance.tokens;
       const path = `/sutra/instances/${body.instanceId}/user-tasks/${String(token?.id)}/complete`;
-      assert.equal((await engine.post(path, { variables: { ok: true } })).status, 200);
+      assert.equal((await engine.post(path, { variables: {} })).status, 200);
       assert.equal((await engine.instance(body.instanceId)).status, 'completed');
     });
 

@@ -30,9 +30,15 @@ for (const target of anyDatabase()) {
     });
     after(() => engine.stop());
 
-    const erase = async (value) =>
-      (await ok(engine, 'POST', '/admin/subjects/erase', { keyId: 'acme', subjectName: 'customerId', value }))
-        .erasedCount;
+    const erase = async (value, more = {}) =>
+      (
+        await ok(engine, 'POST', '/admin/subjects/erase', {
+          keyId: 'acme',
+          subjectName: 'customerId',
+          value,
+          ...more,
+        })
+      ).erasedCount;
 
     it('is indexed if a called flow sets it in its last turn', async () => {
       await start(engine, 'order', {});
@@ -42,7 +48,7 @@ for (const target of anyDatabase()) {
 
     it('is indexed if a flow of another package begins and ends in one turn, in a loop', async () => {
       await start(engine, 'list', { all: ['c-3', 'c-4'] });
-      assert.equal(await erase('c-3'), 1);
+      assert.deepEqual([await erase('c-3'), await erase('c-3', { includeShared: true })], [0, 1]);
     });
   });
 }

@@ -234,7 +234,7 @@ for (const target of anyDatabase()) {
       const deploymentId = await engine.deploy(shop('acme', '2'));
       await ok(engine, 'POST', `/admin/instances/${changed}/migrate`, { deploymentId });
       const matched = async (value, more = {}) =>
-        (await eraseSubject(engine, value, { dryRun: true, ...more })).matched;
+        (await eraseSubject(engine, value, { dryRun: true, includeShared: true, ...more })).matched;
       assert.deepEqual(
         [
           await matched(JOHN, { deploymentId }),
@@ -249,7 +249,7 @@ for (const target of anyDatabase()) {
       await ok(engine, 'POST', `/admin/instances/${gone}/erase`, {});
       assert.equal((await engine.get(`/sutra/instances/${gone}/history`)).status, 404);
       await sweeper(engine, { SUTRA_INSTANCE_RETENTION: 'PT0S', SUTRA_INBOX_RETENTION: 'PT0.001S' }).sweep();
-      assert.deepEqual((await eraseSubject(engine, JANE)).instanceIds, [changed]);
+      assert.deepEqual((await eraseSubject(engine, JANE, { includeShared: true })).instanceIds, [changed]);
       assert.deepEqual(await rows(engine, 'instance_subject'), []);
     });
 

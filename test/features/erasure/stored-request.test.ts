@@ -121,7 +121,7 @@ for (const target of testDatabases()) {
       assert.deepEqual([again.operationId, idsOf(again.kept)], [operationId, [parcel]]);
     });
 
-    it("warns of other people's instances, keeps them on request, and always keeps their messages", async () => {
+    it("keeps other people's instances unless they are asked for, and always keeps their messages", async () => {
       const order = (customerId, key) => start(admin, 'order', { customerId, order: key });
       const setCustomer = (id, customerId) =>
         ok(admin, 'POST', `/sutra/instances/${id}/variables`, { variables: { customerId } });
@@ -136,7 +136,7 @@ for (const target of testDatabases()) {
         (await ok(admin, 'POST', '/acme/payments', { order: key, by: { customerId: 'c-47' } })).messageId;
       const [foreignPayment, strayPayment] = [await pay('O-105'), await pay('O-999')];
 
-      const preview = await erase(admin, 'c-47', { dryRun: true });
+      const preview = await erase(admin, 'c-47', { dryRun: true, includeShared: true });
       assert.deepEqual(preview.instances[0], {
         id: own,
         processId: 'order',
@@ -145,18 +145,13 @@ for (const target of testDatabases()) {
         doubt: null,
       });
       assert.deepEqual(
-        preview.warnings.map((warning) => warning.split('.')[0]),
-        [
-          `The instance ${corrected} no longer has this person's value`,
-          `The instance ${shared} also concerns other people`,
-          `The instance ${inTurn} also concerns other people`,
-        ],
+        preview.instances.map(({ doubt }) => doubt),
+        [null, 'former-value', 'other-people', 'other-people'],
       );
+      assert.deepEqual(preview.warnings, []);
       assert.deepEqual([preview.operationId, idsOf(preview.kept)], [null, [foreignPayment]]);
 
-      const { matched, instanceIds, messages, kept, operationId } = await erase(admin, 'c-47', {
-        keepShared: true,
-      });
+      const { matched, instanceIds, messages, kept, operationId } = await erase(admin, 'c-47');
       assert.deepEqual([matched, instanceIds, idsOf(messages)], [1, [own], [strayPayment]]);
       assert.deepEqual(Object.fromEntries(kept.map(({ id, reason }) => [id, reason])), {
         [corrected]: 'former-value',
@@ -165,7 +160,11 @@ for (const target of testDatabases()) {
         [foreignPayment]: 'other-addressee',
       });
       assert.deepEqual((await reached(admin, operationId)).kept, kept);
-      assert.deepEqual((await erase(admin, 'c-47')).instanceIds, [corrected, shared, inTurn]);
+      assert.deepEqual((await erase(admin, 'c-47', { includeShared: true })).instanceIds, [
+        corrected,
+        shared,
+        inTurn,
+      ]);
     });
   });
 }

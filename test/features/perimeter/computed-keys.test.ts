@@ -5,6 +5,7 @@ import { chain, eight, element, external, job, seven } from '../../server/api/ca
 import { anyDatabase } from '../../support/database.ts';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { TestEngine } from '../../support/engine.ts';
+import { OPEN_FORM } from '../../support/packages.ts';
 import { flowPackage } from './packages.ts';
 
 const SECRET = 'variables: { card: { sensitive: true } }';
@@ -399,7 +400,7 @@ test("hides what Camunda's FEEL encodes from a quotation, and what JUEL cuts fro
 
 test('hides a short secret as a word of a text, also after its variable has gone', async () => {
   const variables = 'variables: { cvc: { sensitive: true }, grade: { sensitive: true } }';
-  const steps = `{ call: NAME, input: { code: =cvc } }, { user-task: decide },
+  const steps = `{ call: NAME, input: { code: =cvc } }, { user-task: decide, form: open },
     { set: { cvc: null, grade: null } }, { user-task: last }`;
   const typed = {
     reason: 'the code was 737.',
@@ -410,7 +411,8 @@ test('hides a short secret as a word of a text, also after its variable has gone
     other: 'plan A for ORD-737-1',
   };
   const name = 'short-words';
-  await deploy(name, { [name]: `${variables}\nsteps: [${steps.replace('NAME', name)}]` });
+  const flows = { [name]: `${variables}\nsteps: [${steps.replace('NAME', name)}]` };
+  await engine.deploy({ ...flowPackage([`name: ${name}, transport: pull`], flows, name), ...OPEN_FORM });
   const start = { variables: { cvc: '737', grade: 'B' } };
   const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, start)).body;
   await engine.complete(await engine.fetchTask(name), {});

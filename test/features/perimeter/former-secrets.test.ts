@@ -309,7 +309,7 @@ describe('a former sensitive value', () => {
     const retry = { action: 'retry', filter: { processId: 'barred' }, dryRun: true, check: 1 };
     const { check } = await post('/sutra/operations', retry);
     assert.match(check.warnings[0].message, /the assignee "\[withheld\]"/);
-    const edit = { variables: { day: 'ACCOUNT-1-X' }, keepTypes: true };
+    const edit = { variables: { day: 'ACCOUNT-1-X' } };
     const { body } = await engine.post(`/sutra/instances/${id}/variables`, edit);
     assert.match(body.detail, /day is a date/);
     assert.doesNotMatch(JSON.stringify(body), /ACCOUNT-1/);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { rules } from '../../server/api/decisions/loans.ts';
+import { OPEN_FORM } from '../../support/packages.ts';
 import { Readers } from './readers.ts';
 
 const card = { number: '4111111111111111', month: 6, country: 'IT' };
@@ -30,7 +31,7 @@ describe('a value from outside, beside a tiny secret', () => {
   }
 
   async function typed(given, variables) {
-    const { id } = await begin(() => [{ 'user-task': 'Decide' }], given);
+    const { id } = await begin(() => [{ 'user-task': 'Decide', form: 'open' }], given, { files: OPEN_FORM });
     const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
     await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables });
     return id;

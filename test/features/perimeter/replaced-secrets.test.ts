@@ -1,6 +1,7 @@
 /** A secret that comes and goes within one turn is in no snapshot, but its quotations are. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { OPEN_FORM } from '../../support/packages.ts';
 import { Readers } from './readers.ts';
 
 const PIN = '98765432';
@@ -19,12 +20,12 @@ describe('a secret that comes and goes within one turn', () => {
     const channels = [
       { name: `${module}-in`, transport: 'http', bind: `POST /${module}`, 'ack-mode': 'on-persist' },
     ];
-    await readers.deploy(module, { [module]: flow }, 1, { channels });
+    await readers.deploy(module, { [module]: flow }, 1, { channels, files: OPEN_FORM });
     return module;
   }
 
   async function completed(steps, entered) {
-    const module = await deployed((name) => [{ 'user-task': 'Enter' }, ...steps(name)]);
+    const module = await deployed((name) => [{ 'user-task': 'Enter', form: 'open' }, ...steps(name)]);
     const id = await readers.start(module, {});
     await complete(id, entered);
     return { id, module };

@@ -36,8 +36,8 @@ for (const target of postgresqlOnly())
     it("does not take the inherited subject keys for other people's, and keeps a family that is shared", async () => {
       await family('alone');
       await family('shared', ['ann', 'bob']);
-      assert.equal((await eraseAnn('alone', { keepShared: true })).erasedCount, 2);
-      assert.equal((await eraseAnn('shared', { keepShared: true })).kept.length, 2);
+      assert.equal((await eraseAnn('alone')).erasedCount, 2);
+      assert.equal((await eraseAnn('shared')).kept.length, 2);
     });
 
     it('judges a copy of a copy alike, also when nothing is left of the others', async () => {
@@ -51,7 +51,7 @@ for (const target of postgresqlOnly())
         await rerun(copyId, { includeCopies: true });
         await sql(engine, 'DELETE FROM instance WHERE id IN (?, ?)', [id, copyId]);
         await sql(engine, 'DELETE FROM instance_subject WHERE instance_id IN (?, ?)', [id, copyId]);
-        assert.equal((await eraseAnn(tenant, { keepShared: true })).erasedCount, count);
+        assert.equal((await eraseAnn(tenant)).erasedCount, count);
       }
     });
 

@@ -191,11 +191,11 @@ for (const target of anyDatabase()) {
         { version: 2 },
       );
       await command(id, 'migrate', { deploymentId, elements: { ask: 'check' } });
-      await submit(engine, id, 'ann', { ok: true });
+      await submit(engine, id, 'ann', {});
       assert.deepEqual(await linesOf(engine, id), [
         'instance of p started',
         'Old first | done',
-        'New question | submitted by ann | ok = true',
+        'New question | submitted by ann',
         'an operator said migrate',
         `migrated from deployment ${oldId} to ${deploymentId}`,
         'New last | done | a = 2',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { ScenarioResult } from '../../../server/simulator/run-scenarios.ts';
 import { bufferPackage } from '../../support/buffer-package.ts';
-import { call, flows, packageFiles, start } from '../../support/packages.ts';
+import { call, flows, packageFiles, start, OPEN_FORM, WITH_OPEN_FORM } from '../../support/packages.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
 type Results = ReadonlyMap<string, ScenarioResult>;
@@ -184,11 +184,12 @@ describe('what else an engine does, in a scenario', () => {
   - { name: note, transport: http, bind: "https://mail.example/hook", auth: { kind: api-key, name: X-Key, reference: "secret:none" } }
   - { name: handover, transport: local }`,
     definitions: '<signal id="stop-signal" name="stop"/>',
+    files: OPEN_FORM,
     processes: {
       payment: `<startEvent id="begin"/>${call('pay', 'bank', '<q:param name="sum" expression="sum"/>')}
 <sendTask id="tell"><extensionElements><q:send channel="note" body="{ paid: receipt }"/></extensionElements></sendTask>
 <endEvent id="paid"/>${flows('begin -> pay', 'pay -> tell', 'tell -> paid')}`,
-      people: `<startEvent id="here"/><userTask id="approve"/><serviceTask id="print" implementation="registered:print"/>
+      people: `<startEvent id="here"/><userTask id="approve">${WITH_OPEN_FORM}</userTask><serviceTask id="print" implementation="registered:print"/>
 <intermediateThrowEvent id="hand"><extensionElements><q:send channel="handover" body="{ by: who }"/></extensionElements><messageEventDefinition/></intermediateThrowEvent>
 <endEvent id="approved"/>${flows('here -> approve', 'approve -> print', 'print -> hand', 'hand -> approved')}`,
       tried: `<startEvent id="try"/><serviceTask id="ship" implementation="registered:ship"><extensionElements>

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createTestEngine } from '../../../server/testing/index.ts';
 import { NonRetryableError } from '../../../worker/index.ts';
+import { OPEN_FORM } from '../../support/packages.ts';
 
 const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 const CARD = '4111111111111111';
@@ -24,6 +25,7 @@ describe('a flow', () => {
       'package.yaml': `labels: { tenant: acme, module: ${module}, version: '${version}' }`,
       'channels.yaml': 'channels: [{ name: tool, transport: pull }]',
       [`flows/${module}.yaml`]: flow,
+      ...OPEN_FORM,
     };
     const answer = await post('/admin/deployments', {
       files: Object.entries(texts).map(([path, text]) => ({ path, text })),
@@ -58,7 +60,7 @@ describe('a flow', () => {
   });
 
   it('gets who completed a user task, whatever that person submits', async () => {
-    await deploy('approval', 1, 'steps: [{ user-task: Approve, completed-by: approver }]');
+    await deploy('approval', 1, 'steps: [{ user-task: Approve, form: open, completed-by: approver }]');
     const started = await engine.client.start('approval');
     const { userTasks } = await engine.client.listUserTasks({ processId: 'approval' });
     await engine.client.completeUserTask(userTasks[0], { approver: 'director' }, { user: 'clerk' });

@@ -46,8 +46,9 @@ const shop = packageOf('shop', {
   'flows/race.yaml': `steps:
   - try: [{ call: slow }]
     on-timeout: { after: P1D, steps: [{ set: { late: true } }] }`,
+  'forms/lead.json': '{"properties":{"name":{"type":"string"}}}',
   'flows/lead.yaml': `steps:
-  - { user-task: Check, id: check }
+  - { user-task: Check, id: check, form: lead }
   - { call: crm, input: { name: =name }, output: lead }
   - { call: 'registered:double', input: { n: =lead.n }, output: twice }
   - { call: pinned, output: key }
@@ -199,6 +200,9 @@ describe('the test engine', () => {
   it('stands in for people, other services and credentials, and leaves a task without a handler open', async () => {
     await assert.rejects(engine.completeUserTask('check'), { code: 'SUTRA.SCENARIO.NOT_WAITING' });
     const { instanceId } = await engine.client.start('lead');
+    await assert.rejects(engine.completeUserTask('check', { twice: 1 }), {
+      code: 'SUTRA.USER_TASK.FORM_INVALID',
+    });
     await engine.completeUserTask('check', { name: 'Ada' });
     const { status, variables } = await engine.client.getInstance(instanceId);
     assert.deepEqual(

@@ -158,10 +158,11 @@ export class Client {
     return String((await eventually(find, `a token at ${elementId}`)).id);
   }
 
-  async completeUserTask(id: string, elementId: string, variables = {}): Promise<void> {
-    await this.post(`/sutra/instances/${id}/user-tasks/${await this.tokenAt(id, elementId)}/complete`, {
-      variables,
-    });
+  /** The stories' tasks have no forms, so an operator sets the variables. */
+  async completeUserTask(id: string, elementId: string, variables?: object): Promise<void> {
+    const tokenId = await this.tokenAt(id, elementId);
+    if (variables !== undefined) await this.post(`/sutra/instances/${id}/variables`, { variables });
+    await this.post(`/sutra/instances/${id}/user-tasks/${tokenId}/complete`, { variables: {} });
   }
 
   incidentOf(id: string): Promise<Json> {

@@ -47,22 +47,10 @@ describe('without authentication', () => {
     assert.deepEqual(new Set(await codesOf(t, open, foreign)), new Set(['SUTRA.ADMIN.ORIGIN_REFUSED']));
   });
 
-  it('the start warns on an address that other machines reach, and reads nothing from the database', async () => {
-    for (const [host, count] of [
-      ['0.0.0.0', 1],
-      ['::', 1],
-      ['127.0.0.1', 0],
-      ['::1', 0],
-    ] as const) {
-      const log = collectingLog();
-      const settings = { ...testSettings, http: { ...testSettings.http, host } };
-      await new Identity({ settings, database: testDeps().database, fetch, log }).start();
-      assert.equal(
-        log.lines.filter((line) => /^warn auth.off .*cancel instances/.test(line)).length,
-        count,
-        host,
-      );
-    }
+  it('the start reads nothing from the database', async () => {
+    const log = collectingLog();
+    await new Identity({ settings: testSettings, database: testDeps().database, fetch, log }).start();
+    assert.deepEqual(log.lines, []);
   });
 
   it('/sutra/me shows an anonymous caller what it may do', async (t) => {

@@ -69,7 +69,7 @@ for (const target of anyDatabase()) {
             `cluster issuer=${base}${CLUSTER} audience=other audience=sutra groups-claim=kubernetes.io.namespace`,
           ].join(','),
           SUTRA_AUTH_OIDC_GROUP_GRANTS:
-            'staff=user:south, entra:0f3a=viewer:north, cognito:support=viewer:east, auth0:read:orders=viewer:west, cluster:shop=worker:north',
+            'staff=user:south, robots=worker:south, entra:0f3a=viewer:north, cognito:support=viewer:east, auth0:read:orders=viewer:west, cluster:shop=worker:north',
         },
       });
     });
@@ -87,6 +87,7 @@ for (const target of anyDatabase()) {
     };
     const staff = {
       sub: 'u-1',
+      preferred_username: 'una',
       aud: ['sutra-api', 'account'],
       azp: 'console',
       realm_access: { roles: ['staff'] },
@@ -123,7 +124,7 @@ for (const target of anyDatabase()) {
         'user:south',
       ]);
       assert.deepEqual(await shown(KEYCLOAK, { ...staff, aud: 'https://sutra.example.com' }), [
-        'oidc:u-1',
+        'oidc:una',
         'user:south',
       ]);
       assert.deepEqual(await shown(ENTRA, { ...entra, email: 'a@x.test' }), [
@@ -161,23 +162,33 @@ for (const target of anyDatabase()) {
       assert.match(await shown(KEYCLOAK, staff, CLUSTER), /not signed/);
     });
 
-    it('names nobody by a claim that the provider has not verified', async () => {
+    it('refuses a name that the provider has not verified', async () => {
       const address = { preferred_username: 'ann@x.test', email: 'Ann@x.test' };
       const own = { 'https://example.com/email': 'ann@x.test' };
       for (const [path, claims, name] of [
         [KEYCLOAK, { ...staff, ...address, email_verified: true }, 'oidc:ann@x.test'],
-        [KEYCLOAK, { ...staff, ...address, email_verified: false }, 'oidc:u-1'],
+        [KEYCLOAK, { ...staff, ...address, email_verified: false }],
         [KEYCLOAK, { ...staff, ...address, preferred_username: 'ann', email_verified: false }, 'oidc:ann'],
-        [
-          KEYCLOAK,
-          { ...staff, preferred_username: '+1', phone_number: '+1', phone_number_verified: false },
-          'oidc:u-1',
-        ],
-        [ENTRA, { ...entra, email: 'ann@x.test', email_verified: 'false' }, 'entra:pairwise'],
-        [ENTRA, { ...entra, email: 'ann@x.test', xms_edov: false }, 'entra:pairwise'],
-        [AUTH0, { ...auth0, ...own, 'https://example.com/email_verified': false }, 'auth0:auth0|1'],
-      ])
-        assert.equal((await me(path, claims)).body.name, name, JSON.stringify(claims));
+        [KEYCLOAK, { ...staff, preferred_username: '+1', phone_number: '+1', phone_number_verified: false }],
+        [ENTRA, { ...entra, email: 'ann@x.test', email_verified: 'false' }],
+        [ENTRA, { ...entra, email: 'ann@x.test', xms_edov: false }],
+        [AUTH0, { ...auth0, ...own, 'https://example.com/email_verified': false }],
+      ]) {
+        const { body } = await me(path, claims);
+        assert.equal(body.name, name, JSON.stringify(claims));
+        if (name === undefined) assert.match(body.detail, /has not verified the token's claim/);
+      }
+    });
+
+    it('refuses a token without its name if it could do user tasks, unless its principal names it', async () => {
+      const nameless = { ...staff, preferred_username: undefined };
+      assert.match(await shown(KEYCLOAK, nameless), /has no usable claim "preferred_username"/);
+      const robot = { ...nameless, sub: 'robot', realm_access: { roles: ['robots'] } };
+      assert.deepEqual(await shown(KEYCLOAK, robot), ['oidc:robot', 'worker:south']);
+      const both = { ...robot, realm_access: { roles: ['robots', 'staff'] } };
+      assert.match(await shown(KEYCLOAK, both), /has no usable claim/);
+      await principalWith(admin, [{ role: 'operator', tenant: 'south' }], { name: 'cron', subject: 'cron' });
+      assert.equal((await me(KEYCLOAK, { ...nameless, sub: 'cron' })).body.name, 'cron');
     });
 
     it("lets a tenant's administrator change nothing of a linked principal that counts in another tenant", async () => {

@@ -179,7 +179,7 @@ for (const target of anyDatabase()) {
         oidc: {
           issuer,
           clientId: 'console',
-          scope: 'openid profile',
+          scope: 'openid profile email',
           audience: AUDIENCE,
           authorizationEndpoint: `${issuer}/auth`,
           tokenEndpoint: `${issuer}/token`,

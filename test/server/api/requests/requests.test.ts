@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { testDatabases } from '../../../support/database.ts';
 import { keysEnv } from '../../../support/encryption.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { OPEN_FORM } from '../../../support/packages.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
 import { eight } from '../camunda/small-models.ts';
 import { act, idsOf, list, outcomeOf } from '../user-tasks/fixture.ts';
@@ -19,6 +20,7 @@ const filesOf = (tenant, version = 1, more = {}) => ({
     required: ['id'],
     properties: { id: string, note: string, pin: string, code: string },
   }),
+  ...OPEN_FORM,
   'schemas/leave/default.json': JSON.stringify({
     type: 'object',
     properties: { id: string, note: { ...string, maxLength: 20 } },
@@ -31,7 +33,7 @@ variables: { pin: { sensitive: true }, code: { transient: true } }
 steps:
   - start: { ${ASKING} }
   - set: { note: ="changed later", internal: ="for clerks only" }
-  - { user-task: Check, candidate-groups: staff }
+  - { user-task: Check, candidate-groups: staff, form: open }
   - ${APPROVE}
   - end: granted`,
   'flows/mailed.yaml': `steps:

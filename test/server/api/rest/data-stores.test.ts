@@ -70,17 +70,18 @@ for (const target of testDatabases()) {
       assert.deepEqual(json['value'], { due: '2026-03-01' });
     });
 
-    it('keep their dates with keepTypes, and refuse a text that is no date', async () => {
+    it('keep their dates, and refuse a text that is no date', async () => {
       const name = { tenant: 'acme', store: 'stock', key: 'typed' };
       const dated = (text) => encodeValue({ due: new Temporal('date', text) });
       const put = (due, keepTypes) =>
         call('PUT', `${STORE}/typed?tenant=acme`, { value: { due }, keepTypes });
       await putDataRecord(database, name, dated('2026-03-01'));
-      await put('2026-04-01', true);
-      assertProblem(await put('soon', true), 422, 'SUTRA.CORE.TYPE_NOT_KEPT');
+      await put('2026-04-01');
+      assertProblem(await put('soon'), 422, 'SUTRA.CORE.TYPE_NOT_KEPT');
       assert.equal((await readDataRecord(database, name)).value, dated('2026-04-01'));
-      await put('2026-04-01', undefined);
-      assert.equal((await readDataRecord(database, name)).value, '{"due":"2026-04-01"}');
+      assert.equal((await put('2026-05-01', true)).status, 200);
+      assertProblem(await put('2026-06-01', false), 400, 'SUTRA.HTTP.FIELD_INVALID');
+      assert.equal((await readDataRecord(database, name)).value, dated('2026-05-01'));
     });
 
     const refused: readonly [method: string, path: string, json: unknown, status: number, code: string][] = [

@@ -125,7 +125,7 @@ for (const target of testDatabases()) {
       assert.equal((await payer.post(`/engine-rest/task/${id}/complete`, typed)).status, 400);
       const plain = { variables: { amount: 11 } };
       assert.equal((await payer.post(`/v2/user-tasks/${keyOf(id)}/completion`, plain)).status, 400);
-      assert.equal((await admin.post(`/v2/user-tasks/${keyOf(id)}/completion`, plain)).status, 204);
+      assert.equal((await admin.post(`/v2/user-tasks/${keyOf(id)}/completion`, plain)).status, 400);
     });
 
     test('the commands list, claim and complete a task', async () => {
@@ -140,7 +140,7 @@ for (const target of testDatabases()) {
       assert.equal(await output('user-task', 'claim', id), 'assigned to cy\n');
       assert.match(await output('user-task', 'show', id), /^assignee +cy\ngroups +audit-2$/m);
       assert.match(await output('user-task', 'complete', id, '--variables', '{"n":1}'), /is completed\n$/);
-      assert.equal((await admin.instance(instanceId)).variables.n, 1);
+      assert.equal((await admin.instance(instanceId)).variables.answer.n, 1);
     });
   });
 }

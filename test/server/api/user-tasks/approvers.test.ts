@@ -111,7 +111,6 @@ for (const target of testDatabases()) {
     const voteFor = (caller, task, user) =>
       act(caller, task, 'complete', { variables: { approved: true }, user });
     const nextOf = async ({ instanceId }) => (await list(admin, `instanceId=${instanceId}`))[0];
-    const warnings = () => admin.log.lines.filter((line) => line.includes('named-user-not-recorded'));
 
     test('a portal records and excludes the person, by every API, and the history and the audit log name both', async () => {
       const variables = { approved: true };
@@ -148,7 +147,6 @@ for (const target of testDatabases()) {
         );
         assert.equal((await list(ann, `completedBy=ann&instanceId=${first.instanceId}`)).length, 1);
       }
-      assert.ok(!warnings().some((line) => line.includes('principal=portal') || line.includes('"portal"')));
     });
 
     test('a portal must name the person if the task records them', async () => {
@@ -195,18 +193,18 @@ for (const target of testDatabases()) {
       }
     });
 
-    test('an operator gains no second vote by naming somebody, and the log and the refusal name the option', async () => {
+    test('an operator gains no second vote by naming somebody, and the refusals name the option', async () => {
       const otto = await principalWith(admin, [{ role: 'operator', tenant: 'acme' }], { name: 'otto' });
       const first = await open(admin, 'twice');
-      assert.equal(await outcomeOf(voteFor(otto, first, 'ann')), 200);
+      const unrecorded = await voteFor(otto, first, 'ann');
+      assert.deepEqual([unrecorded.status, unrecorded.body.code], [403, 'SUTRA.AUTH.FORBIDDEN']);
+      assert.match(unrecorded.body.detail, /would record otto and not the named user.*actsForUsers/);
+      assert.equal(await outcomeOf(voteFor(otto, first)), 200);
       assert.equal((await variablesOf(first)).reviewer, 'otto');
       const { status, body } = await voteFor(otto, await nextOf(first), 'bob');
       assert.deepEqual([status, body.code], [403, EXCLUDED]);
       assert.match(body.detail, /"otto" is excluded .* lacks actsForUsers/);
       assert.doesNotMatch((await voteFor(otto, await nextOf(first))).body.detail, /actsForUsers/);
-      const [warning, ...more] = warnings().filter((line) => line.includes('otto'));
-      assert.match(warning, /actsForUsers/);
-      assert.deepEqual(more, []);
     });
 
     test('only an administrator gives the option, which needs the role operator and ends when it is taken away', async () => {
@@ -220,7 +218,8 @@ for (const target of testDatabases()) {
       assert.equal(await outcomeOf(voteFor(bob, task)), 'SUTRA.USER_TASK.ALREADY_ASSIGNED');
       assert.equal(await outcomeOf(voteFor(bob, await open(admin, 'twice'))), 200);
       assert.equal((await change(admin, portal, false)).body.actsForUsers, undefined);
-      assert.equal(await outcomeOf(voteFor(portal, task, 'ann')), 200);
+      assert.equal(await outcomeOf(voteFor(portal, task, 'ann')), 'SUTRA.AUTH.FORBIDDEN');
+      assert.equal(await outcomeOf(voteFor(portal, task)), 200);
       assert.equal((await variablesOf(task)).reviewer, 'portal');
     });
   });

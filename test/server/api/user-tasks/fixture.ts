@@ -12,6 +12,7 @@ steps:
     candidate-groups: =if assignee = null and users = null and groups = null then "others" else groups
     due: =due
     priority: =priority
+    output: answer
 `;
 
 export function packageOf(module, files, { tenant = 'acme', version = '1.0.0' } = {}) {

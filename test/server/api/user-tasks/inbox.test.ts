@@ -58,7 +58,7 @@ for (const target of testDatabases()) {
       assert.equal((await act(engine, task, 'assign', { assignee: 'z' })).body.assignee, 'z');
       const done = await act(engine, task, 'complete', { user: 'z', variables: { isFine: true } });
       assert.equal(done.body.status, 'completed');
-      assert.equal((await engine.instance(task.instanceId)).variables.isFine, true);
+      assert.equal((await engine.instance(task.instanceId)).variables.answer.isFine, true);
       assert.equal(await outcomeOf(act(engine, task, 'complete')), 'SUTRA.USER_TASK.NOT_FOUND');
 
       const { entries } = (await engine.get(`/sutra/instances/${task.instanceId}/history`)).body;

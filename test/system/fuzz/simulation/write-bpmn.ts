@@ -122,8 +122,15 @@ class ScopeWriter {
     if (kind === 'signal') return catching(`<signalEventDefinition signalRef="signal-${id}"/>`);
     if (kind === 'sleep') return catching(timer(DURATIONS.sleep));
     if (kind === 'broken') return catching(timer(this.#dialect.pause));
-    if (kind === 'user')
-      return this.#add([from], 'userTask', id, extensions(step.excludesRequester ? EXCLUSION : ''));
+    if (kind === 'user') {
+      const output = this.#dialect === DIALECTS.bpmn ? `<q:output variable="${id}"/>` : '';
+      return this.#add(
+        [from],
+        'userTask',
+        id,
+        extensions((step.excludesRequester ? EXCLUSION : '') + output),
+      );
+    }
     if (kind === 'ask') return this.#reply(this.write(catching(this.#dialect.message(id)), blocks[0]), id);
     if (kind === 'tell') return this.#reply(from, id);
     if (kind === 'guard') return this.#guard(from, step);

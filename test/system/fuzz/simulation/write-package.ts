@@ -233,6 +233,7 @@ const FLOW_STEPS = {
   user: ({ id, isForNobody, excludesRequester }) => ({
     'user-task': id,
     id,
+    output: id,
     ...(excludesRequester && { 'excluded-users': '=requester' }),
     ...(isForNobody && { 'candidate-groups': '=if pause = null then [] else ["leads"]' }),
   }),
