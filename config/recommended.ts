@@ -21,22 +21,10 @@ interface Recommendation {
 
 export const recommendations: readonly Recommendation[] = [
   {
-    key: 'sutra.ceilings.enforce',
-    value: 'true',
-    purpose: 'Every request over a ceiling is refused.',
-    risk: 'A retry can wait longer, or repeat more often, than your ceilings allow.',
-  },
-  {
     key: 'sutra.external-task.outage-grace',
     value: 'PT30S',
     purpose: 'Workers keep their tasks through a failover of the database.',
     risk: 'Locks can expire in a failover of the database, so finished work is done again.',
-  },
-  {
-    key: 'sutra.run.refuse-misplaced-jobs',
-    value: 'true',
-    purpose: 'A job that names the wrong tenant or module is refused.',
-    risk: "A job that names the wrong tenant or module runs without its channel's rules.",
   },
   {
     key: 'sutra.auth.oidc.outage-tolerance',

@@ -38,6 +38,19 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
       'Every upload has the rules of its engine, and `sutra db migrate --dry-run` lists what the upgrade does to stored models.',
   },
   {
+    kind: 'setting',
+    name: 'sutra.ceilings.enforce',
+    values: ['true'],
+    reason: 'Every request over a ceiling is refused, so raise a ceiling that your programs must exceed.',
+  },
+  {
+    kind: 'setting',
+    name: 'sutra.run.refuse-misplaced-jobs',
+    values: ['true'],
+    reason:
+      "A job never runs without its channel's rules, so declare the channel in each module whose jobs use that name.",
+  },
+  {
     kind: 'flag',
     command: 'db migrate',
     name: '--raise-format',

@@ -542,7 +542,6 @@ function createDeployer(
     database,
     registry,
     ceilings: packageCeilings(settings),
-    enforcesCeilings: settings.externalTask.enforcesCeilings,
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),

@@ -33,17 +33,7 @@ export function runServices(
 ): Pick<Services, 'runs' | 'runChannels' | 'schedules' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
   const ceilings = packageCeilings(settings);
-  const { refusesMisplacedJobs } = settings.run;
-  const ceilingGuard = pull.ceilingUse;
-  const channels = new RunChannels({
-    database,
-    registry,
-    ceilings,
-    ceilingGuard,
-    published,
-    refusesMisplacedJobs,
-    log,
-  });
+  const channels = new RunChannels({ database, registry, ceilings, published, log });
   const shared = {
     database,
     channels,
@@ -53,7 +43,6 @@ export function runServices(
     released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
   };
   const adding: RunsOptions = {
-    ceilingGuard,
     sink: pull.sink,
     log,
     deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),

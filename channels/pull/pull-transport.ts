@@ -63,7 +63,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const workers = new WorkerRegistry({ database, dispatcher, log });
   const circuits = new Circuits({ database, meter, log });
   const presence = new Presence(database, log);
-  const ceilingUse = new CeilingUse(database, log, settings.externalTask.enforcesCeilings);
+  const ceilingUse = new CeilingUse(database, log);
   const backlog = new Backlog(database, presence, meter);
   const tasks = new TaskService({
     database,
@@ -71,7 +71,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     calls,
     dispatcher,
     services: new ServiceRules(database, dispatcher, circuits),
-    ceilingGuard: ceilingUse,
+    ceilingUse,
     presence,
     meter,
     log,

@@ -46,8 +46,7 @@ export function taskLimits(settings: Settings['externalTask']): TaskLimits {
     },
     maxKey: `sutra.external-task.${key}`,
   });
-  const bindsRetryAfter = (): boolean =>
-    settings.enforcesCeilings && settings.maxRetryTimeoutMs < MAX_RETRY_AFTER_MS;
+  const bindsRetryAfter = (): boolean => settings.maxRetryTimeoutMs < MAX_RETRY_AFTER_MS;
   return {
     maxTasks: limit(1, 'maxTasks', 'max-tasks'),
     lockDuration: limit(1, 'maxLockDurationMs', 'max-lock-duration'),

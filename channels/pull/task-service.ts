@@ -1,14 +1,5 @@
-/**
- * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
- * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
- *
- * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
- * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
- */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { CeilingGuard } from '../../engine/ports/ceiling-guard.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import {
   byNoWorker,
@@ -51,6 +42,15 @@ import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { handOut } from './dispatch/hand-out.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
+/**
+ * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
+ * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
+ *
+ * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
+ * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
+ * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
+ */
+import type { CeilingUse } from './monitoring/ceiling-use.ts';
 import type { Presence } from './monitoring/presence.ts';
 import { Publishing } from './publishing.ts';
 import type { AttemptResult, ServiceRules } from './services/service-rules.ts';
@@ -98,7 +98,7 @@ export interface TaskServiceOptions {
   readonly services: ServiceRules;
   /** Records which workers fetch. Without it, no presence is recorded. */
   readonly presence?: Presence;
-  readonly ceilingGuard: CeilingGuard;
+  readonly ceilingUse: Pick<CeilingUse, 'lowered'>;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -433,9 +433,9 @@ export class TaskService {
 
   /** Tells the task's service and the waiting fetches of an attempt that brought no result. */
   async #leftUnlocked(answer: TaskAnswer, result: AttemptResult): Promise<TaskStanding> {
-    const { dispatcher, services, ceilingGuard } = this.#options;
+    const { dispatcher, services, ceilingUse } = this.#options;
     const { standing = { retries: 0, isTerminal: false, delayMs: 0 } } = answer;
-    if (standing.excess !== undefined) ceilingGuard.exceeded(standing.excess, standing.excess);
+    if (standing.excess !== undefined) ceilingUse.lowered(standing.excess);
     if (services.isInUse) await services.ended(answer, result);
     if (!standing.isTerminal) dispatcher.deferred(answer.channel, standing.delayMs);
     return standing;

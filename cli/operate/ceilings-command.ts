@@ -32,7 +32,7 @@ function spread(name: string): Column<Row> {
   };
 }
 
-function excessesOf(row: Row, isEnforced: boolean, nowMs: number): string[] {
+function excessesOf(row: Row, nowMs: number): string[] {
   const exceeded = rowsOf(row, 'exceeded');
   if (exceeded.length === 0) return [];
   const columns = [
@@ -47,8 +47,9 @@ function excessesOf(row: Row, isEnforced: boolean, nowMs: number): string[] {
         each['lastAt'] === null ? 'deployed' : ageOf(stringField(each, 'lastAt'), nowMs),
     },
   ];
-  const why = isEnforced ? 'and not refused' : 'and accepted because sutra.ceilings.enforce is off';
-  return [`Over ${shown(row, 'key')}, ${why}:\n${formatTable(exceeded, columns, terminalWidth())}`];
+  return [
+    `Over ${shown(row, 'key')}, which applies instead:\n${formatTable(exceeded, columns, terminalWidth())}`,
+  ];
 }
 
 function format(answer: Row, nowMs: number): string {
@@ -75,7 +76,7 @@ function format(answer: Row, nowMs: number): string {
     { title: 'LAST', value: (row: Row) => ageOf(stringField(row, 'lastAt'), nowMs) },
   ];
   if (refused.length > 0) parts.push(formatTable(refused, callerColumns, terminalWidth()));
-  parts.push(...ceilings.flatMap((row) => excessesOf(row, answer['enforced'] === true, nowMs)));
+  parts.push(...ceilings.flatMap((row) => excessesOf(row, nowMs)));
   const errors = rowOf(answer, 'lastReload')?.['errors'];
   if (Array.isArray(errors) && errors.length > 0)
     parts.push(

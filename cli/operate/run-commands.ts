@@ -72,11 +72,7 @@ export function runCommands(): readonly Command[] {
     .action((id: string, job: string | undefined, options: OperateOptions) =>
       job === undefined
         ? runAndShow(options, (client) => readRun(client, id), formatRun)
-        : runAndShow(
-            options,
-            (client) => client.get(`/sutra/runs/${id}/steps/${job}`).then(noteWarnings),
-            formatJob,
-          ),
+        : runAndShow(options, (client) => client.get(`/sutra/runs/${id}/steps/${job}`), formatJob),
     );
   const finish = operateCommand('job finish')
     .description('Say that a run gets no further job.')

@@ -78,13 +78,6 @@ export const taskRows = {
     maxMs: SPAN_MAX_MS,
     meaning: 'The longest wait after a failure or an unlock that a worker, a job or a package may ask for.',
   },
-  'sutra.ceilings.enforce': {
-    field: 'externalTask.enforcesCeilings',
-    kind: 'boolean',
-    default: 'false',
-    meaning:
-      'Refuse [every request over a ceiling](limits.md#enforcing-ceilings). Otherwise some, such as the delays of a `retry`, only get a warning.',
-  },
   'sutra.external-task.max-published-bytes': {
     field: 'externalTask.maxPublishedBytes',
     kind: 'integer',
@@ -119,13 +112,5 @@ export const taskRows = {
     meaning:
       'After this many expired locks in a row that use no attempt, a task is out of attempts, because it seems to crash its workers. ' +
       'If its `retry` leaves it more attempts, it gets that many.',
-  },
-  'sutra.run.refuse-misplaced-jobs': {
-    field: 'run.refusesMisplacedJobs',
-    kind: 'boolean',
-    default: 'false',
-    meaning:
-      'Refuse a [job whose channel only another module declares](jobs.md#misplaced-jobs). Otherwise the job gets a warning, ' +
-      "and runs without that channel's rules.",
   },
 } as const satisfies SettingRows;

@@ -130,7 +130,7 @@ function Excesses({ ceilings }: { ceilings: readonly Ceiling[] }) {
   );
   if (rows.length === 0) return null;
   return (
-    <Card title="Over a ceiling, and not refused" actions={<code>sutra.ceilings.enforce</code>}>
+    <Card title="Stored work that gets the ceiling instead">
       <Table
         rows={rows}
         empty={null}

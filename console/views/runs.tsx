@@ -140,16 +140,9 @@ function Steps({ url }: { url: string }) {
         [
           'Job',
           (row) => (
-            <>
-              <TwoLines below={shortId(row.id)}>
-                <strong>{row.channel}</strong>
-              </TwoLines>
-              {row.warnings?.map(({ code, message }) => (
-                <Notice key={code} tone="warn">
-                  {message}
-                </Notice>
-              ))}
-            </>
+            <TwoLines below={shortId(row.id)}>
+              <strong>{row.channel}</strong>
+            </TwoLines>
           ),
         ],
         [

@@ -6,7 +6,6 @@ import { growingDelayMs } from '../../base/backoff.ts';
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { asAdvice } from '../advice.ts';
 import type { ServiceTask } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { backoffOfTask, type RetrySettings } from '../model/retry.ts';
@@ -77,19 +76,14 @@ export function packageExcesses(model: PackageModel, ceilings: RetryCeilings): P
   return found;
 }
 
-export function ceilingFindings(
-  model: PackageModel,
-  ceilings: RetryCeilings,
-  isEnforced: boolean,
-): Finding[] {
-  return packageExcesses(model, ceilings).map(({ place, ...excess }) => {
+export function ceilingFindings(model: PackageModel, ceilings: RetryCeilings): Finding[] {
+  return packageExcesses(model, ceilings).map(({ place, ...excess }): Finding => {
     const remedy =
       excess.setting === MAX_RETRY_TIMEOUT
         ? 'set its delay and its max-delay to at most that'
         : 'give it fewer attempts';
     const message = `${describeExcess(excess)}; ${remedy}.`;
-    const finding: Finding = { code: 'SUTRA.CHANNELS.CEILING_EXCEEDED', severity: 'error', message, place };
-    return isEnforced ? finding : asAdvice(finding);
+    return { code: 'SUTRA.CHANNELS.CEILING_EXCEEDED', severity: 'error', message, place };
   });
 }
 

@@ -74,7 +74,7 @@ export class CeilingCheck {
           deploymentId,
           ...model.identity,
           setting: excess.setting,
-          message: describeExcess(excess),
+          message: `${describeExcess(excess)}; the ceiling applies instead`,
         });
       const { maxRetentionMs } = this.#settings.instance;
       for (const [processId, retentionMs] of model.retention ?? []) {

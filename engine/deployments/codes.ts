@@ -246,8 +246,9 @@ export const deploymentCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'A warning: the package gives a service another policy than it has. A package sets only the first one.',
-    remedy: 'The package is deployed, and the policy is unchanged. Change it with `sutra service policy`.',
+      "A warning: an operator has set a value of a service, and the package has another. The operator's value stays.",
+    remedy:
+      "The package's other values apply. Once `sutra service policy` or the package has made the two equal, deployments change that value again.",
   },
   'SUTRA.TENANT.NOT_FOUND': {
     httpStatus: 404,

@@ -50,7 +50,7 @@ import { activeBeside, checkContracts, recordContracts } from './contract-versio
 import { prepareStores, storeSetups } from './declared-stores.ts';
 import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
-import { seedServices } from './service-catalog.ts';
+import { applyServices, foreseeServices, planServices } from './service-policies.ts';
 import { startTriggersOf } from './start-points.ts';
 
 /** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
@@ -58,7 +58,6 @@ export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
 
 export interface DeployerOptions extends RunningSystem {
   readonly ceilings: TaskCeilings;
-  readonly enforcesCeilings: boolean;
   readonly access: PackageAccess;
   readonly transports: readonly Pick<Transport, 'name' | 'missingClient' | 'downAtFirst'>[];
   /** Names of the embedding program's `registered:` functions. */
@@ -113,7 +112,8 @@ export class Deployer {
     if (isStrict) refuseRisks(warnings);
     const isKnown = await isDeploymentKnown(database, model.deploymentId);
     if (!isKnown) warnings.push(...requireAccepted(await changedMeanings(database, model), accepted));
-    if (isDryRun) return this.#dryRun(model, warnings, !isKnown);
+    const services = await planServices(database, registry, model);
+    if (isDryRun) return this.#dryRun(model, [...warnings, ...foreseeServices(services)], !isKnown);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
     const stored = {
@@ -129,7 +129,7 @@ export class Deployer {
     const active = await activeBeside(registry, model);
     const alongside: Alongside = async (connection) => {
       await recordContracts(connection, model, active);
-      warnings.push(...(await seedServices(connection, model)));
+      warnings.push(...(await applyServices(connection, model, services)));
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
       // A replica of the previous release might read the package by other rules, or not at all.
@@ -279,11 +279,11 @@ export class Deployer {
 
   /** A stored package is not refused, so that a program which deploys at its start still starts, and a rollback still works. */
   async #checkCeilings(model: PackageModel): Promise<readonly Finding[]> {
-    const { database, ceilings, enforcesCeilings } = this.#options;
-    const advice = ceilingFindings(model, ceilings, false);
-    if (advice.length === 0 || !enforcesCeilings || (await isDeploymentKnown(database, model.deploymentId)))
-      return advice;
-    throw invalid(await named(ceilingFindings(model, ceilings, true), model));
+    const { database, ceilings } = this.#options;
+    const findings = ceilingFindings(model, ceilings);
+    if (findings.length > 0 && !(await isDeploymentKnown(database, model.deploymentId)))
+      throw invalid(await named(findings, model));
+    return findings.map((finding) => asAdvice({ ...finding, severity: 'warning' }));
   }
 
   async #checkTransports(model: PackageModel): Promise<void> {

@@ -6,14 +6,11 @@
  * V2 A replica whose list is older than `MAX_LIST_AGE_MS` reads it again before it hands out a task. So a new gate holds
  *    everywhere after that time, also on a replica that was frozen or missed the notification.
  */
-import { isDeepStrictEqual } from 'node:util';
-import type { Finding } from '../../base/engine-error.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
 import { hasService } from '../../definitions/notations/channels/transports.ts';
-import type { Connection, Database } from '../store/driver/database.ts';
+import type { Database } from '../store/driver/database.ts';
 import {
-  changeService,
   listServices,
   MAX_LIST_AGE_MS,
   type ServiceName,
@@ -87,33 +84,4 @@ export class ServiceCatalog {
     this.#rows = new Map(rows.map((row) => [serviceKey(row), row]));
     this.#changed();
   }
-}
-
-/**
- * Gives the package's services their first policy, in the transaction that deploys it. A policy that exists stays, so that a
- * deployment never undoes what an operator has set.
- * @returns a warning for each service whose policy differs from the package's
- */
-export async function seedServices(
-  transaction: Connection,
-  model: PackageModel,
-): Promise<readonly Finding[]> {
-  const { tenant, module } = model.identity;
-  const { services = [] } = model;
-  const warnings: Finding[] = [];
-  for (const { name, policy, place } of services) {
-    await changeService(transaction, { tenant, module, name }, (row) => {
-      if (row.policyVersion === 0) return { policyVersion: 1, policy };
-      if (isDeepStrictEqual(row.policy, policy)) return null;
-      const message = `The service ${name} has another policy already, and keeps it. Change it with sutra service policy.`;
-      warnings.push({ code: 'SUTRA.SERVICE.POLICY_KEPT', severity: 'warning', message, place });
-      return null;
-    });
-  }
-  // Limits for each key and HTTP requests are counted under the lock of the service's row, so that row must exist.
-  for (const channel of model.channels.values()) {
-    if ((channel.task?.keyLimit ?? channel.service) === undefined) continue;
-    await changeService(transaction, { tenant, module, name: serviceOf(channel) }, () => ({}));
-  }
-  return warnings;
 }

@@ -181,7 +181,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       get maxRetries() {
         return options.settings.externalTask.maxRetries;
       },
-      enforcedCeilings: options.settings.externalTask.enforcesCeilings ? options.settings.externalTask : null,
+      retryCeilings: options.settings.externalTask,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
       retryDefaults: retryDefaultsOf(options.settings.externalTask, options.random ?? Math.random),
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {

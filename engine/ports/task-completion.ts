@@ -1,6 +1,5 @@
 /** The port through which the pull transport ends the attempts of tasks. */
-import type { Excess } from '../../base/operate/ceiling-excess.ts';
-import type { ExcessOwner } from './ceiling-guard.ts';
+import type { Excess, ExcessOwner } from '../../base/operate/ceiling-excess.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
 export interface TaskResult {

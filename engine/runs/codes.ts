@@ -50,16 +50,16 @@ export const runCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      "A job's channel is not a pull channel, has a name that no channel can have, or is a contract whose package has retired.",
-    remedy: 'Nothing was changed. Name another channel, or deploy or publish the contract again.',
+      "A job's channel is not a pull channel, has a name that no channel can have, is a contract whose package has retired, or is missing from a package whose defaults have an `effect`.",
+    remedy: 'Nothing was changed. Name another channel, declare it, or deploy or publish the contract again.',
   },
   'SUTRA.RUN.CHANNEL_ELSEWHERE': {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      "The job's module does not declare its channel, but another module does, whose rules the job does not get. It is a warning, unless sutra.run.refuse-misplaced-jobs is set.",
+      "The job's module does not declare its channel, but another module does, whose rules the job would not get. The job or its run names another tenant or module, or names none and several declare the channel.",
     remedy:
-      "Give the tenant and module that the message names, or declare the channel in the job's own module.",
+      "Nothing was changed. Give the job or its run a tenant and module that the message names, or declare the channel in the job's own module.",
   },
   'SUTRA.RUN.DEFAULTS_NOT_APPLIED': {
     httpStatus: 422,
@@ -67,13 +67,6 @@ export const runCodes = {
     meaning:
       "A warning: the job was added, but without the default task options of its module's package, which lacks the job's channel.",
     remedy: "Declare the channel in the package's channels.yaml, or correct the channel's name in the job.",
-  },
-  'SUTRA.RUN.OVER_CEILING': {
-    httpStatus: 400,
-    retry: 'after-change',
-    meaning: "A warning: the job was added, but a delay of its retry exceeds the operator's ceiling.",
-    remedy:
-      'Give its retry a lower `delay` and `maxDelay`, or have sutra.external-task.max-retry-timeout raised.',
   },
   'SUTRA.RUN.AFTER_DEBOUNCED': {
     httpStatus: 422,

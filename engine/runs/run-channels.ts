@@ -4,9 +4,12 @@
  * C1 Of several with one name in a module, the first counts: that of the active package, a published contract, that of a
  *    draining package, and one that was made for a job.
  * C2 A name that nothing declares gets a channel with the default terms, unless it was a published or frozen contract once.
+ * C3 A job that leaves out its tenant or module goes to the only module within its caller's reach that declares the channel.
+ * C4 A job is refused if it would run without the rules that a module within that reach gives a channel of this name.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { excessRefusal } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
@@ -17,7 +20,6 @@ import { packageSteps, type TaskCeilings } from '../../definitions/package/packa
 import { recordContracts } from '../deployments/contract-versions.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
-import type { CeilingGuard } from '../ports/ceiling-guard.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import { findContracts } from '../store/contracts.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -32,7 +34,7 @@ export const MAX_RUN_CHANNELS = 1_000;
 /** No channel is ever removed, so the log warns long before the limit, each time that jobs have created this many more. */
 const CHANNELS_PER_WARNING = 100;
 
-/** A thousand tenants may have deployed the same package, and a warning names only the first few. */
+/** A thousand tenants may have deployed the same package, and a refusal names only the first few. */
 const MAX_NAMED_MODULES = 3;
 
 export interface ServedChannel {
@@ -41,12 +43,24 @@ export interface ServedChannel {
   readonly source: 'package' | 'contract' | 'step';
 }
 
+/** The address as a request gives it. Null stands for a tenant or module that the request leaves out. */
+export interface NamedChannel {
+  readonly tenant: string | null;
+  readonly module: string | null;
+  readonly channel: string;
+}
+
+export interface NewJobChannel {
+  readonly served: ServedChannel;
+  readonly warnings: readonly JobWarning[];
+  /** This is the answer unless the request repeats a job that the channel has accepted before (C4). */
+  readonly refusal: EngineError | null;
+}
+
 export interface RunChannelsOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep' | 'holds'>;
   readonly ceilings: TaskCeilings;
-  readonly ceilingGuard: CeilingGuard;
-  readonly refusesMisplacedJobs: boolean;
   readonly log: Log;
   /** Makes this replica, and soon the others, serve a channel that was just stored. */
   readonly published: () => Promise<void>;
@@ -56,10 +70,10 @@ export class RunChannels {
   readonly #options: RunChannelsOptions;
   readonly #indexes = new WeakMap<readonly LiveDeployment[], ReadonlyMap<string, ServedChannel>>();
   readonly #declarations = new WeakMap<object, ReadonlyMap<string, readonly ChannelAddress[]>>();
-  /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
-  readonly #logged = new WeakSet<ChannelDefinition>();
-  /** Each change of the live deployments makes new keys, so no advice outlasts its cause. */
-  readonly #advice = new WeakMap<ServedChannel, readonly JobWarning[]>();
+  /** Each change of the live deployments makes new keys, so no entry outlasts its cause. */
+  readonly #missedDefaults = new WeakMap<ServedChannel, readonly string[]>();
+  /** Jobs on a channel of one name wait for the same read of the deployments, and so keep their order. */
+  readonly #syncing = new Map<string, Promise<void>>();
   /** These channels are being created. Jobs that arrive meanwhile wait for the same one. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
@@ -74,33 +88,56 @@ export class RunChannels {
   }
 
   /**
-   * Finds the channel for a job or a schedule that a caller adds, and says if the caller probably meant another module.
-   * @throws EngineError SUTRA.RUN.CHANNEL_ELSEWHERE, and the errors of `forJob`
+   * Returns the address that a job goes to instead of the usual one, or null if there is none (C3).
+   * @param usual the address of a job whose channel nothing declares, or null if the caller's grants leave that open
    */
-  async forNewJob(
-    address: ChannelAddress,
+  async place(
+    named: NamedChannel,
+    usual: ChannelAddress | null,
     reach: Scope,
-  ): Promise<{ readonly served: ServedChannel; readonly warnings: readonly JobWarning[] }> {
-    if (this.#options.refusesMisplacedJobs) await this.#refuseMisplaced(address, reach);
-    const served = await this.forJob(address);
-    const warnings = this.warningsFor(address, reach);
-    if (warnings[0] !== undefined && !this.#logged.has(served.channel)) {
-      this.#logged.add(served.channel);
-      this.#options.log.warn('job.misplaced', { notice: warnings[0].message, ...address });
-    }
-    const advice = getOrAdd(this.#advice, served, () =>
-      served.source === 'step' ? missedDefaults(address, this.#options.registry.live()) : [],
-    );
-    return { served, warnings: [...warnings, ...advice] };
+  ): Promise<ChannelAddress | null> {
+    if (named.tenant !== null && named.module !== null) return null;
+    const fitting = (): readonly ChannelAddress[] =>
+      this.#declaring(named.channel, reach).filter(
+        ({ tenant, module }) => (named.tenant ?? tenant) === tenant && (named.module ?? module) === module,
+      );
+    const isAtHome = (): boolean => usual !== null && isInScope(reach, usual) && this.#isDeclaredAt(usual);
+    if (isAtHome()) return null;
+    const count = fitting().length;
+    // Another replica may have deployed a package a moment ago. A job that will not create a channel does not wait for that.
+    if (count > 1 || (count === 0 && (usual === null || !this.isMade(usual))))
+      await this.#sync(named.channel);
+    const [only = null, ...more] = isAtHome() ? [] : fitting();
+    return more.length === 0 ? only : null;
   }
 
-  /** Warns if the channel is not declared at this address, but is in another module within `reach`. */
-  warningsFor(address: ChannelAddress, reach: Scope): readonly JobWarning[] {
-    const index = this.#index();
-    if ((index.get(keyOf(address))?.source ?? 'step') !== 'step') return [];
-    const declarations = getOrAdd(this.#declarations, index, () => declarationsOf(index));
-    const others = declarations.get(address.channel)?.filter((other) => isInScope(reach, other)) ?? [];
-    return others.length === 0 ? [] : [declaredElsewhere(address, others)];
+  /** Whether jobs have created the channel at this address, and nothing declares it there. */
+  isMade(address: ChannelAddress): boolean {
+    return this.#index().get(keyOf(address))?.source === 'step';
+  }
+
+  /**
+   * Finds the channel for a job or a schedule that a caller adds.
+   * @throws EngineError the refusal of C4 if no job was ever added at the address, and the errors of `forJob`
+   */
+  async forNewJob(address: ChannelAddress, reach: Scope): Promise<NewJobChannel> {
+    const judge = (): EngineError | null =>
+      this.misplacement(address, reach) ??
+      (this.#missedAt(address).includes('effect') ? lacksEffect(address) : null);
+    // Another replica may have deployed a package a moment ago, in this module or in another.
+    if (!this.#index().has(keyOf(address)) || judge() !== null) await this.#sync(address.channel);
+    const refusal = judge();
+    if (refusal !== null && !this.isMade(address)) throw refusal;
+    const served = await this.forJob(address);
+    const missed = this.#missedAt(address);
+    return { served, refusal, warnings: missed.length === 0 ? [] : [lacksDefaults(address, missed)] };
+  }
+
+  /** Returns a refusal if the channel is not declared at this address, but is in another module within `reach` (C4). */
+  misplacement(address: ChannelAddress, reach: Scope): EngineError | null {
+    if ((this.#index().get(keyOf(address))?.source ?? 'step') !== 'step') return null;
+    const others = this.#declaring(address.channel, reach);
+    return others.length === 0 ? null : declaredElsewhere(address, others);
   }
 
   /** @throws EngineError SUTRA.RUN.CHANNEL_INVALID, SUTRA.RUN.TOO_MANY_CHANNELS */
@@ -132,13 +169,29 @@ export class RunChannels {
     return this.#store(address, draft);
   }
 
-  async #refuseMisplaced(address: ChannelAddress, reach: Scope): Promise<void> {
-    if (this.#index().has(keyOf(address)) && this.warningsFor(address, reach).length === 0) return;
-    // Another replica may have deployed a package a moment ago, in this module or in another.
-    await this.#options.registry.sync();
-    const [warning] = this.warningsFor(address, reach);
-    if (warning === undefined) return;
-    throw new EngineError(warning.code, warning.message, { attributes: { channel: address.channel } });
+  #isDeclaredAt(address: ChannelAddress): boolean {
+    const served = this.#index().get(keyOf(address));
+    return served !== undefined && isDeclared(served);
+  }
+
+  #declaring(channel: string, reach: Scope): readonly ChannelAddress[] {
+    const index = this.#index();
+    const declarations = getOrAdd(this.#declarations, index, () => declarationsOf(index));
+    return declarations.get(channel)?.filter((other) => isInScope(reach, other)) ?? [];
+  }
+
+  /** Lists the keys of the package's `defaults` that a job at this address does not get. */
+  #missedAt(address: ChannelAddress): readonly string[] {
+    const served = this.#index().get(keyOf(address));
+    const find = (): readonly string[] => missedDefaults(address, this.#options.registry.live());
+    if (served === undefined) return find();
+    return served.source === 'step' ? getOrAdd(this.#missedDefaults, served, find) : [];
+  }
+
+  #sync(channel: string): Promise<void> {
+    return getOrAdd(this.#syncing, channel, () =>
+      this.#options.registry.sync().finally(() => this.#syncing.delete(channel)),
+    );
   }
 
   async #make(address: ChannelAddress): Promise<ServedChannel> {
@@ -159,7 +212,7 @@ export class RunChannels {
     address: ChannelAddress,
     draft: ContractDraft | null,
   ): Promise<ServedChannel & { readonly isNew: boolean }> {
-    const { database, registry, ceilings, ceilingGuard, published } = this.#options;
+    const { database, registry, ceilings, published } = this.#options;
     const files = channelPackage(address, draft);
     const { model, findings } = await runInSlices(
       packageSteps(filesOf(files), { ceilings, isGenerated: true }),
@@ -182,8 +235,8 @@ export class RunChannels {
       if (same?.id === row.id) return false;
       if (same !== undefined) throw conflict(address, 'is published with other content');
       if (stored.length >= MAX_RUN_CHANNELS) throw tooMany(address);
-      for (const excess of packageExcesses(model, ceilings))
-        ceilingGuard.admit(address, excess, 'retryPolicy');
+      const [excess] = packageExcesses(model, ceilings);
+      if (excess !== undefined) throw excessRefusal(excess, 'retryPolicy');
       if (row.isContract) await requireCurrent(transaction, 'a new contract');
       await insertRunChannel(transaction, row);
       if (row.isContract) await recordContracts(transaction, model);
@@ -234,31 +287,38 @@ function declarationsOf(index: ReadonlyMap<string, ServedChannel>): Map<string, 
 }
 
 function missedDefaults(
-  { tenant, module, channel }: ChannelAddress,
+  { tenant, module }: ChannelAddress,
   live: readonly LiveDeployment[],
-): readonly JobWarning[] {
+): readonly string[] {
   const active = live.find(
     ({ state, model: { identity } }) =>
       state === 'active' && identity.tenant === tenant && identity.module === module,
   );
-  const keys = active?.model.defaultsThatJobsLack ?? [];
-  if (keys.length === 0) return [];
+  return active?.model.defaultsThatJobsLack ?? [];
+}
+
+function lacksEffect(address: ChannelAddress): EngineError {
+  const why = `is not in the package ${address.tenant}/${address.module}, so the job would not get the effect of its defaults`;
+  return channelInvalid(address, `${why}; declare the channel in channels.yaml`);
+}
+
+function lacksDefaults({ tenant, module, channel }: ChannelAddress, keys: readonly string[]): JobWarning {
   const message =
     `the package ${tenant}/${module} has no channel ${quoteText(channel)}, so the job does not get its defaults ` +
     `(${keys.join(', ')}); declare the channel in channels.yaml`;
-  return [{ code: 'SUTRA.RUN.DEFAULTS_NOT_APPLIED', message }];
+  return { code: 'SUTRA.RUN.DEFAULTS_NOT_APPLIED', message };
 }
 
 function declaredElsewhere(
   { tenant, module, channel }: ChannelAddress,
   others: readonly ChannelAddress[],
-): JobWarning {
+): EngineError {
   const named = others.slice(0, MAX_NAMED_MODULES).map((other) => `${other.tenant}/${other.module}`);
   const more = others.length > named.length ? ` and ${others.length - named.length} more` : '';
   const message =
     `the channel ${quoteText(channel)} is declared in ${named.join(', ')}${more}, and a job in ${tenant}/${module} ` +
-    "gets none of its rules; give the job that package's tenant and module";
-  return { code: 'SUTRA.RUN.CHANNEL_ELSEWHERE', message };
+    "would get none of its rules; give the job, or its run, that package's tenant and module";
+  return new EngineError('SUTRA.RUN.CHANNEL_ELSEWHERE', message, { attributes: { channel } });
 }
 
 function rankOf({ state, generatedFor }: LiveDeployment): number {

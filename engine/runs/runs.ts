@@ -28,7 +28,7 @@ import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { ChannelAddress } from './channel-package.ts';
-import { checkDelays, type JobCeilings } from './job-ceilings.ts';
+import { delayRefusal } from './job-ceilings.ts';
 import { changeJob, requireKey, type ChangedJob, type JobChange, type Replacement } from './job-change.ts';
 import { hashOf, jobKeyOf, storedKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
@@ -75,7 +75,7 @@ export interface SingleJob extends EnqueuedJob {
   readonly runId: string;
 }
 
-export interface RunsOptions extends TaskMaking, JobCeilings, JobWriterOptions {
+export interface RunsOptions extends TaskMaking, JobWriterOptions {
   readonly channels: RunChannels;
   readonly newBudget: () => Budget;
   readonly log: Log;
@@ -147,8 +147,6 @@ export class Runs {
       return { warnings, ...added, isDuplicate: false };
     if (difference === null) return { warnings, ...added };
     const { channel } = request;
-    const address = { tenant: run.tenant, module: run.module, channel };
-    this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
     const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its ${difference} differs`;
     const attributes = { runId: run.id, stepId: added.id, retryable: false };
     throw new EngineError('SUTRA.INBOUND.KEY_REUSED', message, { attributes });
@@ -164,9 +162,7 @@ export class Runs {
     request: JobRequest,
     reach: Scope,
   ): Promise<SingleJob> {
-    const { channel, idempotencyKey } = request;
-    const head = newRunHead({ tenant: place.tenant, module: place.module, name: channel });
-    const keys = idempotencyKey === null ? null : runKeys(channel, `${channel} ${idempotencyKey}`, false);
+    const { head, keys } = singleJobRun(place, request);
     const { wanted, warnings } = await this.#prepare(head, request, reach);
     // This loop repeats for the same reasons as that of `create`.
     for (let storedKey = keys?.given ?? null; ; storedKey = keys?.apart ?? null) {
@@ -191,7 +187,32 @@ export class Runs {
     }
   }
 
-  /** A refused job must store no run, but may repeat a job that was accepted before the ceiling applied. */
+  /**
+   * Adds a job that goes to another module than the usual one. Before that module declared the channel, the usual one may have
+   * taken jobs of the same producer. Their keys still count there, so a repeat adds nothing and a replacement leaves no second job.
+   */
+  async enqueuePlaced(
+    place: ChannelAddress,
+    usual: ChannelAddress,
+    request: JobRequest,
+    reach: Scope,
+  ): Promise<SingleJob> {
+    const { database, channels } = this.#options;
+    if (!channels.isMade(usual)) return this.enqueueSingle(place, request, reach);
+    const row = singleJobRun(usual, request);
+    const [earlier] = row.keys === null ? [] : await findRuns(database, [row]);
+    if (earlier !== undefined) return this.enqueueSingle(usual, request, reach);
+    const added = await this.enqueueSingle(place, request, reach);
+    if (request.debounce) {
+      const { key } = request.debounce;
+      await afterCommit(
+        this.change({ ...usual, key, time: null, idempotencyKey: added.id, isQueued: false }),
+      );
+    }
+    return added;
+  }
+
+  /** A refused job must store no run, but may repeat a job that was accepted before the refusal had its cause. */
   async #findOrRefuse(row: NewRunRow, refusal: EngineError): Promise<TakenKey> {
     const [earlier] = row.keys === null ? [] : await findRuns(this.#options.database, [row]);
     if (earlier === undefined) throw refusal;
@@ -208,19 +229,19 @@ export class Runs {
   }> {
     const { channel, input, after, debounce = null } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
-    const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
+    const { served, warnings, refusal: ofChannel } = await this.#options.channels.forNewJob(address, reach);
     const order = this.check(served, input, request.priority);
     // A debounced job gets a random key. With a key derived from the input, the last job of the inputs A, B, A would count as a
     // duplicate.
     const ownKey = debounce === null ? null : newId();
     const key = jobKeyOf(run, request, request.headerKey ?? ownKey);
     const task = jobTask(this.#options, served, run, settingsOf(request, order, key.given));
-    const { warnings: overCeiling, refusal } = checkDelays(this.#options, task, request);
+    const refusal = ofChannel ?? delayRefusal(this.#options.ceilings, task, request);
     const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
     const replacement = replacementOf(address, request);
     const marked = markedBy(request.submissionId, task);
     const wanted = { task: marked, key, after, debounce: keyed, replacement, refusal };
-    return { wanted, warnings: [...warnings, ...overCeiling] };
+    return { wanted, warnings };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */
@@ -281,6 +302,15 @@ export class Runs {
     this.#heads.set(head.id, head);
     return head;
   }
+}
+
+function singleJobRun(
+  { tenant, module }: Pick<RunHead, 'tenant' | 'module'>,
+  { channel, idempotencyKey }: JobRequest,
+): NewRunRow {
+  const head = newRunHead({ tenant, module, name: channel });
+  const keys = idempotencyKey === null ? null : runKeys(channel, `${channel} ${idempotencyKey}`, false);
+  return { head, keys, storedKey: keys?.given ?? null, isOfSingleJob: true };
 }
 
 function replacementOf(address: ChannelAddress, request: JobRequest): Replacement | null {

@@ -6,6 +6,7 @@
  * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
  * S3 A schedule moves on even if its job is refused. Its row keeps the code.
  * S4 An occurrence and a run for a given time both record the time's key under that lock (`deployments/timers/given-times.ts`).
+ * S5 A schedule stays in its module, where its name finds it. Each of its jobs goes where its author's job would go at that time.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -24,7 +25,7 @@ import {
   type MissedTimes,
   type Timer,
 } from '../deployments/timers/given-times.ts';
-import type { Scope } from '../ports/scope.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
 import { findInboxRows, insertInboxRows, type InboxKey } from '../store/instances/inbox.ts';
@@ -46,11 +47,13 @@ import {
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
 import { timeKey } from '../store/triggers/past-times.ts';
+import type { ChannelAddress } from './channel-package.ts';
 import { runCodes } from './codes.ts';
-import { admitDelays } from './job-ceilings.ts';
+import { delayRefusal } from './job-ceilings.ts';
 import { jobTask, type JobTask } from './job-task.ts';
 import { jobOf } from './job-writer.ts';
 import type { JobWarning } from './refusals.ts';
+import type { NewJobChannel } from './run-channels.ts';
 import { newRunHead, type Runs, type RunsOptions } from './runs.ts';
 
 /** One module may have this many schedules. The number is a guess. */
@@ -76,6 +79,13 @@ export interface ResumedSchedule {
   readonly missed: MissedTimes | null;
 }
 
+interface ScheduledJob {
+  readonly run: RunHead;
+  readonly task: JobTask;
+}
+
+const ELSEWHERE = 'SUTRA.RUN.CHANNEL_ELSEWHERE';
+
 export class Schedules {
   readonly #options: SchedulesOptions;
 
@@ -88,14 +98,16 @@ export class Schedules {
     request: ScheduleRequest,
     scope: Scope,
   ): Promise<ShownSchedule & { readonly isNew: boolean; readonly warnings: readonly JobWarning[] }> {
-    const { database, channels, runs, due } = this.#options;
-    const { tenant, module, name, channel, input } = request;
+    const { database, ceilings, runs, due } = this.#options;
+    const { tenant, module, name, input } = request;
     const cron = cronOf(request);
-    const { served, warnings } = await channels.forNewJob({ tenant, module, channel }, scope);
+    const terms = { reach: scope, ...request.terms };
+    const { served, warnings } = await this.#channelOf({ ...request, terms });
     const order = runs.check(served, input, request.terms.priority);
     const id = newId();
     const job = { input, idempotencyKey: name, maxAttempts: null, ...request.terms, ...order };
-    const overCeiling = admitDelays(this.#options, jobTask(this.#options, served, { id, name }, job), job);
+    const refusal = delayRefusal(ceilings, jobTask(this.#options, served, { id, name }, job), job);
+    if (refusal !== null) throw refusal;
     const { count, nowMs } = await countOtherSchedules(database, request);
     if (count >= MAX_SCHEDULES) {
       const message = `the module ${tenant}/${module} has ${MAX_SCHEDULES} schedules, which is the limit`;
@@ -103,7 +115,6 @@ export class Schedules {
     }
     const dueAtMs = nextCronTime(cron, nowMs);
     if (dueAtMs === null) throw invalid(`${quoteText(request.cron)} matches no time in the future`);
-    const terms = { reach: scope, ...request.terms };
     const row = { id, dueAtMs, ...request, terms, timeZone: cron.zone, input: toPlainJson(input) };
     const stored = await putSchedule(database, row, scope);
     if (stored === null) {
@@ -111,7 +122,7 @@ export class Schedules {
       throw new EngineError('SUTRA.SCHEDULE.NAME_TAKEN', message, { attributes: { name } });
     }
     if (stored.nextAt !== null) due(stored.nextAt.getTime());
-    return { isNew: stored.id === id, warnings: [...warnings, ...overCeiling], ...stored };
+    return { isNew: stored.id === id, warnings, ...stored };
   }
 
   /** Adds the job of a schedule that is due (S1). `gone`: it is not due any more. `busy`: it is being changed. */
@@ -120,8 +131,7 @@ export class Schedules {
     const schedule = await readDueSchedule(database, id);
     if (schedule === null) return 'gone';
     const { tenant, module, name, overlap } = schedule;
-    const run = newRunHead({ tenant, module, name });
-    const job = await this.#taskOf(schedule, run).catch(refusalCode);
+    const job = await this.#jobOf(schedule).catch(refusalCode);
     const key = timerOf(schedule).keyOf(schedule.dueAt.getTime());
     const parkings: Parking[] = [];
     let outcome: string | null = null;
@@ -134,14 +144,12 @@ export class Schedules {
         ]);
         if (locked === null) return null;
         openRunId = locked.lastRunId;
-        const task = overlap === 'skip' && locked.isLastOpen ? 'SKIPPED' : job;
-        const runId = earlierId ?? (typeof task === 'string' ? null : run.id);
-        const result = earlierId === null && typeof task === 'string' ? task : 'ENQUEUED';
+        const due = overlap === 'skip' && locked.isLastOpen ? 'SKIPPED' : job;
+        const runId = earlierId ?? (typeof due === 'string' ? null : due.run.id);
+        const result = earlierId === null && typeof due === 'string' ? due : 'ENQUEUED';
         const nextAtMs = nextCronTime(cronOf(schedule), Math.max(locked.nowMs, schedule.dueAt.getTime()));
         const writes =
-          earlierId !== null || typeof task === 'string'
-            ? []
-            : this.#add(transaction, run, task, key, parkings);
+          earlierId !== null || typeof due === 'string' ? [] : this.#add(transaction, due, key, parkings);
         writes.push(moveSchedule(transaction, id, nextAtMs, result, runId));
         transaction.commitBehind();
         await allAnswered(writes);
@@ -189,9 +197,13 @@ export class Schedules {
     const timer = timerOf(schedule);
     const admission = await admitTime(database, timer, given);
     if ('earlierId' in admission) return { runId: admission.earlierId, isDuplicate: true };
-    rate?.take(name.tenant);
-    const run = newRunHead({ tenant: name.tenant, module: name.module, name: name.name });
-    const task = await this.#taskOf({ ...schedule, dueAt: new Date(given.atMs) }, run);
+    // The caller may reach fewer modules than the schedule's author, and must neither use the others nor learn their names.
+    const job = await this.#jobOf({ ...schedule, dueAt: new Date(given.atMs) }).catch((error: unknown) => {
+      throw refusalCode(error) === ELSEWHERE ? elsewhere(schedule) : error;
+    });
+    const { run } = job;
+    if (!isInScope(scope, { ...run, channel: schedule.channel })) throw elsewhere(schedule);
+    rate?.take(run.tenant);
     const key = timer.keyOf(given.atMs);
     const parkings: Parking[] = [];
     let isCommitted = false;
@@ -205,7 +217,7 @@ export class Schedules {
         if (locked.overlap === 'skip' && last?.isLastOpen === true) throw stillRunning(name, last.lastRunId);
         const nextAtMs = nextCronTime(cronOf(locked), locked.now.getTime());
         await allAnswered([
-          ...this.#add(transaction, run, task, key, parkings),
+          ...this.#add(transaction, job, key, parkings),
           locked.dueAt?.getTime() === given.atMs
             ? moveSchedule(transaction, locked.id, nextAtMs, 'ENQUEUED', run.id)
             : noteScheduleRun(transaction, locked.id, run.id),
@@ -219,21 +231,40 @@ export class Schedules {
     }
   }
 
-  async #taskOf(schedule: DueSchedule, run: RunHead): Promise<JobTask> {
-    const { tenant, module, name, channel } = schedule;
-    const { reach = [{ tenant, module: null, channels: null }], ...terms } = schedule.terms;
+  /** Finds the channel of a schedule's next job (S5). */
+  async #channelOf({
+    tenant,
+    module,
+    channel,
+    terms,
+  }: Pick<StoredSchedule, keyof ChannelAddress | 'terms'>): Promise<
+    NewJobChannel & { address: ChannelAddress }
+  > {
+    const { channels } = this.#options;
+    const { reach = [{ tenant, module: null, channels: null }] } = terms;
+    const { named = { tenant: unlessDefault(tenant), module: unlessDefault(module) } } = terms;
+    const own = { tenant, module, channel };
+    const address = (await channels.place({ ...named, channel }, own, reach)) ?? own;
+    const found = await channels.forNewJob(address, reach);
+    if (found.refusal !== null) throw found.refusal;
+    return { address, ...found };
+  }
+
+  async #jobOf(schedule: DueSchedule): Promise<ScheduledJob> {
+    const { name } = schedule;
+    const { retry, timeoutMs, priority } = schedule.terms;
     const input = inputOfSchedule(schedule);
-    const { served } = await this.#options.channels.forNewJob({ tenant, module, channel }, reach);
-    const order = this.#options.runs.check(served, input, terms.priority);
+    const { served, address } = await this.#channelOf(schedule);
+    const run = newRunHead({ tenant: address.tenant, module: address.module, name });
+    const order = this.#options.runs.check(served, input, priority);
     const at = schedule.dueAt.toISOString();
-    const wishes = { input, idempotencyKey: `${name} ${at}`, maxAttempts: null, ...terms, ...order };
-    return { ...jobTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } };
+    const wishes = { input, idempotencyKey: `${name} ${at}`, maxAttempts: null, retry, timeoutMs, ...order };
+    return { run, task: { ...jobTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } } };
   }
 
   #add(
     transaction: Transaction,
-    run: RunHead,
-    task: JobTask,
+    { run, task }: ScheduledJob,
     key: InboxKey,
     parkings: Parking[],
   ): Promise<unknown>[] {
@@ -269,6 +300,15 @@ function found<Row>({ tenant, module, name }: ScheduleName, row: Row | null): Ro
   if (row !== null) return row;
   const message = `the module ${tenant}/${module} has no schedule ${quoteText(name)}`;
   throw new EngineError('SUTRA.SCHEDULE.NOT_FOUND', message, { attributes: { name } });
+}
+
+function unlessDefault(label: string): string | null {
+  return label === 'default' ? null : label;
+}
+
+function elsewhere({ name, channel }: StoredSchedule): EngineError {
+  const message = `the channel of the schedule ${quoteText(name)} is declared in another module; set the schedule there`;
+  return new EngineError(ELSEWHERE, message, { attributes: { channel } });
 }
 
 function stillRunning({ name }: ScheduleName, runId: string | null): EngineError {

@@ -99,6 +99,7 @@ import * as unhashedKeys from './migrations/0096-unhashed-keys.ts';
 import * as taskLocks from './migrations/0097-task-locks.ts';
 import * as shownSecrets from './migrations/0098-shown-secrets.ts';
 import * as checkedFiles from './migrations/0099-checked-files.ts';
+import * as packagePolicies from './migrations/0100-package-policies.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -223,4 +224,5 @@ export const migrations: readonly Migration[] = [
   taskLocks,
   shownSecrets,
   checkedFiles,
+  packagePolicies,
 ];

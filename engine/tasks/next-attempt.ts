@@ -18,7 +18,6 @@ import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
 export interface RetryDefaults {
   readonly retryTimeoutMs: number;
   readonly maxRetryTimeoutMs: number;
-  readonly enforcesCeilings: boolean;
   /** A task turns terminal when this many locks in a row have expired without using an attempt. */
   readonly maxAttempts: number;
   /** Returns a number from 0 to 1 for the jitter. */
@@ -91,17 +90,14 @@ function asFreeProbe(spent: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): T
   };
 }
 
-/** A stored task cannot be refused any more, so an enforced ceiling takes the place of a longer delay. */
-function underCeiling(
-  change: TaskChange,
-  { maxRetryTimeoutMs: ceiling, enforcesCeilings }: RetryDefaults,
-): TaskChange {
+/** A stored task cannot be refused any more, so the ceiling takes the place of a longer delay. */
+function underCeiling(change: TaskChange, { maxRetryTimeoutMs: ceiling }: RetryDefaults): TaskChange {
   const amount = change.delayMs ?? 0;
   if (change.isTerminal || amount <= ceiling) return change;
   const { tenant, module, channel } = change.task;
   const source = `a failed task on ${quoteText(channel)}`;
   const excess = { setting: MAX_RETRY_TIMEOUT, source, amount, ceiling, tenant, module } as const;
-  return { excess, ...change, delayMs: enforcesCeilings ? ceiling : amount };
+  return { excess, ...change, delayMs: ceiling };
 }
 
 /** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */

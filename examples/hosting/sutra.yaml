@@ -1,11 +1,7 @@
 # The recommended settings. `sutra config --check` compares yours with them.
 sutra:
-  # Every request over a ceiling is refused.
-  ceilings.enforce: true
   # Workers keep their tasks through a failover of the database.
   external-task.outage-grace: PT30S
-  # A job that names the wrong tenant or module is refused.
-  run.refuse-misplaced-jobs: true
   # With single sign-on, valid tokens still work while the provider is down.
   auth.oidc.outage-tolerance: PT1H
   # Every request needs a key or a token.

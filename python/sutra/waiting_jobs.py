@@ -5,7 +5,7 @@ from functools import partial
 from typing import Any
 
 from ._base.time import Duration
-from ._client.caller import Caller, log_warnings
+from ._client.caller import Caller
 from ._client.job import time_fields
 from ._client.keys import key_or_new, submission_header
 from ._http.engine import Json, present
@@ -65,4 +65,4 @@ def _change(
 async def _post(client: Caller, action: str, body: Json, may_share_key: bool) -> Json:
     call = partial(client._call, f"/sutra/jobs/{action}", client._engine.encode(body), submission_header())
     answer = await client._io_in_turn(body["channel"], body["key"], call)
-    return log_warnings(client._first_outcome(answer, may_share_key))
+    return client._first_outcome(answer, may_share_key)

@@ -68,7 +68,6 @@ describe('settings from their sources', () => {
       deployments: { accepted: [], dir: null, pollIntervalMs: 2_000 },
       externalTask: {
         defaultLockDurationMs: 30_000,
-        enforcesCeilings: false,
         maxAttempts: 20,
         maxLockDurationMs: 3_600_000,
         maxAsyncResponseTimeoutMs: 30_000,
@@ -95,7 +94,7 @@ describe('settings from their sources', () => {
         retry: { baseDelayMs: 1_000, maxDelayMs: 300_000, jitter: true, maxAttempts: null },
       },
       inbox: { retentionMs: 604_800_000 },
-      run: { retentionMs: 604_800_000, idleRetentionMs: 2_592_000_000, refusesMisplacedJobs: false },
+      run: { retentionMs: 604_800_000, idleRetentionMs: 2_592_000_000 },
       instance: {
         retentionMs: 604_800_000,
         retentionSweepIntervalMs: 3_600_000,

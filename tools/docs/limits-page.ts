@@ -76,13 +76,11 @@ A message for one receiver looks among at most 2,000 holders of a \`multi\` alia
 
 ## Enforcing ceilings
 
-These requests over a ceiling are refused only with \`sutra.ceilings.enforce\`. Without it, the engine logs \`ceiling.exceeded\`, and \`sutra worker ceilings\` lists them:
+Every request over a ceiling is refused, and the error names the setting. A \`retry\` or \`backoff\` counts with its longest delay, before jitter.
+If the engine refuses a failure's delay or attempts, the SDKs and registered functions report the failure again with the ceiling, and say so in its message.
 
-- a \`retry\` or \`backoff\` whose longest delay, before jitter, is too long, and a failure's \`retryAfter\`;
-- a call's \`max-attempts\`;
-- the \`limit\` of a Weave claim, and the \`timeToLive\` of a Camunda 8 message that is received at once.
-
-The setting refuses no package, contract or schedule that is stored already, and no job that names no delay of its own. The ceilings cut their further delays and a call's attempts instead.
+A package, contract, schedule or task that is stored already cannot be refused, and neither can a job for a delay that it does not name. The ceilings cut their further delays and a call's attempts instead.
+The engine then logs \`ceiling.exceeded\`, and \`sutra worker ceilings\` lists them.
 The key of a job that was accepted before still gets its first answer. A refused job that was sent by SQL becomes a dead letter.
 
 ## Lowering a ceiling

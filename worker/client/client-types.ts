@@ -118,7 +118,6 @@ export interface KeyOutcome<Change extends string> {
 
 export interface ChangedJob extends KeyOutcome<'MOVED' | 'CANCELLED'> {
   readonly duplicate: boolean;
-  readonly warnings?: readonly Warning[];
 }
 
 export interface JobChangeOptions extends KeyedOptions, Place {}

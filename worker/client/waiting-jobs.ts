@@ -3,7 +3,6 @@ import { checkOptions, placeOf } from './call-options.ts';
 import type { ClientCaller } from './client-caller.ts';
 import type { ChangedJob, JobChangeOptions, MoveJobOptions } from './client-types.ts';
 import { CALLER, type Client } from './client.ts';
-import { printWarnings } from './job-sender.ts';
 import { firstOutcome, newKey } from './new-key.ts';
 import { CHANGE_JOB, type ChangeInTransaction } from './transaction-client.ts';
 
@@ -79,6 +78,5 @@ async function change(
   const changed = await caller.keyOrder.inTurn(fields.channel, fields.key, () =>
     caller.json<ChangedJob>({ method: 'POST', path: `/sutra/jobs/${action}`, body, signal, mayShareKey }),
   );
-  printWarnings(changed);
   return firstOutcome(changed, idempotencyKey);
 }

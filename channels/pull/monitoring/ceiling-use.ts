@@ -1,6 +1,6 @@
 /**
- * Counts what callers of this replica ask for and use below the ceilings, who is refused, and what exceeds one without being
- * refused. It adds the counts to the database every few seconds.
+ * Counts what callers of this replica ask for and use below the ceilings, who is refused, and which stored work has got a
+ * ceiling in place of its own value. It adds the counts to the database every few seconds.
  *
  * - A call costs a few look-ups in memory and no statement. Without calls there is no timer.
  * - Memory is bounded by the tenants and principals, not by what callers send.
@@ -11,10 +11,9 @@ import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { parseRequestDuration } from '../../../base/iso8601.ts';
-import { describeExcess, type Excess } from '../../../base/operate/ceiling-excess.ts';
+import { describeExcess, type Excess, type ExcessOwner } from '../../../base/operate/ceiling-excess.ts';
 import { Poll } from '../../../base/wake-loop.ts';
-import { formatCeiling, isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
-import type { CeilingGuard, ExcessOwner } from '../../../engine/ports/ceiling-guard.ts';
+import { isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
 import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { TaskFacts } from '../../../engine/ports/task-completion.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -57,10 +56,9 @@ interface Place {
   readonly excesses: Map<string, store.CeilingCount>;
 }
 
-export class CeilingUse implements CeilingGuard {
+export class CeilingUse {
   readonly #database: Database;
   readonly #log: Log;
-  readonly #isEnforcing: boolean;
   readonly #loggedSources = new Set<string>();
   readonly #places = new Map<string, Place>();
   readonly #poll = new Poll(
@@ -71,8 +69,7 @@ export class CeilingUse implements CeilingGuard {
   #writing: Promise<void> = Promise.resolve();
   #forgottenAt = -Infinity;
 
-  constructor(database: Database, log: Log, isEnforcing: boolean) {
-    this.#isEnforcing = isEnforcing;
+  constructor(database: Database, log: Log) {
     this.#database = database;
     this.#log = log;
   }
@@ -116,23 +113,9 @@ export class CeilingUse implements CeilingGuard {
     );
   }
 
-  admit(owner: ExcessOwner, excess: Excess | null, field: string): void {
-    if (excess === null) return;
-    if (this.#isEnforcing) {
-      const { setting, amount, ceiling } = excess;
-      const attributes = {
-        field,
-        ceiling: setting,
-        value: formatCeiling(setting, amount),
-        limit: formatCeiling(setting, ceiling),
-      };
-      throw new EngineError('SUTRA.HTTP.FIELD_INVALID', describeExcess(excess), { attributes });
-    }
-    this.exceeded(owner, excess);
-  }
-
-  exceeded({ tenant, module }: ExcessOwner, excess: Excess): void {
-    const { setting: name, source, amount } = excess;
+  /** Logs and counts that the ceiling has replaced a stored task's delay. */
+  lowered(excess: Excess & ExcessOwner): void {
+    const { tenant, module, setting: name, source, amount } = excess;
     const { excesses } = this.#placeAt(tenant, module);
     const caller = excesses.size < MAX_REFUSED_WORKERS || excesses.has(name + source) ? source : 'others';
     const first = {
@@ -153,14 +136,11 @@ export class CeilingUse implements CeilingGuard {
     if (this.#loggedSources.has(key)) return;
     if (this.#loggedSources.size >= MAX_LOGGED_SOURCES) this.#loggedSources.clear();
     this.#loggedSources.add(key);
-    const effect = this.#isEnforcing
-      ? 'the ceiling applies instead'
-      : 'sutra.ceilings.enforce would prevent that';
     this.#log.warn('ceiling.exceeded', {
       tenant,
       module,
       setting: name,
-      message: `${describeExcess(excess)}; ${effect}`,
+      message: `${describeExcess(excess)}; the ceiling applies instead`,
     });
   }
 

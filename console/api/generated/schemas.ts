@@ -90,7 +90,6 @@ export type CeilingList = {
       lastAt: string;
     }>;
   }>;
-  enforced: boolean;
   lastReload: {
     at: string;
     errors: ReadonlyArray<string>;
@@ -1097,10 +1096,6 @@ export type Step = {
     id: string;
     runId: string;
   };
-  warnings?: ReadonlyArray<{
-    code: string;
-    message: string;
-  }>;
   result?: unknown;
   resultBase64?: string;
   resultContentType?: string;

@@ -17,7 +17,6 @@ export interface OperatorLimits {
   readonly maxRetryTimeoutMs: number;
   readonly maxPayloadBytes: number;
   readonly maxBufferMs?: number;
-  readonly enforcesCeilings?: boolean;
 }
 
 export interface LintContext {

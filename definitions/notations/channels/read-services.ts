@@ -1,4 +1,4 @@
-/** `services:` of channels.yaml: the policy that each service begins with. */
+/** `services:` of channels.yaml: the policy that the package gives each service. */
 import { formatDuration } from '../../../base/iso8601.ts';
 import { nearest } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';

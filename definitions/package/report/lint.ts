@@ -71,7 +71,7 @@ function compileAndLint(
     ...findings,
     ...ofModel,
     ...(auditsPackage === undefined ? checkUnauditedCalls(model) : []),
-    ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
+    ...(operator === undefined ? [] : ceilingFindings(model, operator)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),
     ...checkShownSecrets(model),

@@ -30,16 +30,16 @@ export class CallTargets implements CallDirectory {
   readonly #models: Map<string, PackageModel>;
   readonly #live: readonly LiveDeployment[];
   readonly #maxRetries: number;
-  readonly #enforcedCeilings: RetryCeilings | null;
+  readonly #retryCeilings: RetryCeilings | null;
 
   /** The map `models` belongs to the batch, and gets each model that a call finds. */
   constructor(
     models: Map<string, PackageModel>,
     live: readonly LiveDeployment[],
     maxRetries: number,
-    enforcedCeilings: RetryCeilings | null = null,
+    retryCeilings: RetryCeilings | null = null,
   ) {
-    this.#enforcedCeilings = enforcedCeilings;
+    this.#retryCeilings = retryCeilings;
     this.#maxRetries = maxRetries;
     this.#models = models;
     this.#live = live;
@@ -115,7 +115,7 @@ export class CallTargets implements CallDirectory {
       schemaViolation: (schemaName, value) => schemaViolation(model, schemaName, value),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,
-      enforcedCeilings: this.#enforcedCeilings,
+      retryCeilings: this.#retryCeilings,
     };
   }
 }

@@ -213,7 +213,7 @@ export interface BatchStateOptions {
   readonly bufferLimits: BufferLimits;
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
-  readonly enforcedCeilings?: RetryCeilings | null;
+  readonly retryCeilings?: RetryCeilings | null;
   readonly tableRefusals?: readonly TableRefusal[];
 }
 
@@ -262,12 +262,7 @@ export class BatchState implements LockedState {
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
-    this.calls = new CallTargets(
-      this.models,
-      liveDeployments(),
-      options.maxRetries,
-      options.enforcedCeilings,
-    );
+    this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries, options.retryCeilings);
   }
 
   /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */

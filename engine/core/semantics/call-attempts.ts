@@ -6,7 +6,7 @@
  * R3 Each attempt is a newly evaluated request with its own timeout and its own key, `<key of the first>.<attempt>`. So a
  *    response to an earlier attempt never satisfies a later one.
  * R4 Neither a response, whatever its content, nor a worker's BPMN error counts as a failed attempt.
- * R5 A stored package cannot be refused any more, so enforced ceilings cut the attempts and delays of a call that workers do.
+ * R5 A stored package cannot be refused any more, so the ceilings cut the attempts and delays of a call that workers do.
  * R6 If a request over HTTP may have had its effect and heeds that doubt, its attempt is the last one.
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
@@ -142,7 +142,7 @@ function delayAfter(
     growingDelayMs(attempt, retry.initialDelayMs, retry.maxDelayMs, retry.backoffCoefficient),
   );
   const channels = channelsAt(step, token.scope);
-  const ceilings = channels?.enforcedCeilings ?? null;
+  const ceilings = channels?.retryCeilings ?? null;
   const hasWorkers = channels?.outgoingOf?.(channel) === undefined;
   if (ceilings === null || !hasWorkers) return delayMs;
   const warn = (setting: Excess['setting'], amount: number, ceiling: number): void => {

@@ -335,8 +335,8 @@ export interface ChannelDirectory {
   acceptsJobs?(name: string): boolean;
   /** The operator's ceiling for the retries of a task. */
   readonly maxRetries?: number;
-  /** These ceilings bind a call that workers do and that is repeated as a whole. They are null unless the operator enforces them. */
-  readonly enforcedCeilings?: { readonly maxRetries: number; readonly maxRetryTimeoutMs: number } | null;
+  /** These ceilings bind a call that workers do and that is repeated as a whole. */
+  readonly retryCeilings?: { readonly maxRetries: number; readonly maxRetryTimeoutMs: number } | null;
 }
 
 export interface RecordReader {

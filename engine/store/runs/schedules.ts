@@ -44,6 +44,8 @@ export interface StoredSchedule extends ScheduleFields {
     readonly priority: number | null;
     /** This is the scope of the caller who set the schedule. Release 0.3.0 did not store it. */
     readonly reach?: Scope;
+    /** The tenant and module that the caller named, or null for each that was left out. Releases before 0.9.0 did not store it. */
+    readonly named?: Readonly<Record<'tenant' | 'module', string | null>>;
   };
 }
 

@@ -2,7 +2,7 @@
 import { newId } from '../../../base/new-id.ts';
 import { isGated, NO_POLICY, type ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { returningRows } from '../driver/returning.ts';
+import { returningIds, returningRows } from '../driver/returning.ts';
 
 /** A replica hands out no task without a gate if its list of services is older than this. */
 export const MAX_LIST_AGE_MS = 3_000;
@@ -27,10 +27,12 @@ export interface ServiceSettings {
 
 export interface ServiceRow extends ServiceName, ServiceSettings {
   readonly id: string;
+  /** What the last deployed package says of the service. It is null in a row that no deployment has changed since migration 100. */
+  readonly packagePolicy: ServicePolicy | null;
 }
 
 const COLUMNS = `id, tenant, module, name, policy_version AS "policyVersion", policy, paused_at AS "pausedAt",
-  pause_reason AS "pauseReason"`;
+  pause_reason AS "pauseReason", package_policy AS "packagePolicy"`;
 
 /**
  * SQL for a hash of which services exist, and of their revisions. A sum of revisions could come back to an earlier value, because
@@ -52,8 +54,8 @@ export const listServices = returningRows<ServiceRow & { readonly servicesHash: 
 export const LOCK_SERVICE: Statement = {
   name: 'lock_service',
   text: `
-INSERT INTO service AS s (id, tenant, module, name, policy)
-VALUES ($1::uuid, $2::text, $3::text, $4::text, $5::jsonb)
+INSERT INTO service AS s (id, tenant, module, name, policy, package_policy)
+VALUES ($1::uuid, $2::text, $3::text, $4::text, $5::jsonb, $5::jsonb)
 ON CONFLICT (tenant, module, name) DO UPDATE SET revision = s.revision
 RETURNING ${COLUMNS}, now()`,
 };
@@ -64,7 +66,7 @@ export const UPDATE_SERVICE: Statement = {
   text: `
 UPDATE service
 SET revision = revision + 1, policy_version = $2::integer, policy = $3::jsonb, paused_at = $4::timestamptz,
-  pause_reason = $5::text,
+  pause_reason = $5::text, package_policy = COALESCE($8::jsonb, package_policy),
   known_at = CASE WHEN $6::boolean THEN clock_timestamp() + interval '${SPREAD_MS} milliseconds' ELSE known_at END,
   recount_at = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NOT NULL THEN '-infinity'::timestamptz END,
   task_ids = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NULL THEN '{}' ELSE task_ids END,
@@ -77,7 +79,28 @@ WHERE id = $1::uuid
 RETURNING GREATEST(EXTRACT(EPOCH FROM known_at - clock_timestamp()) * 1000, 0)::double precision AS "spreadMs"`,
 };
 
+/**
+ * Lists a module's oldest deployments that may declare a service, one for each text of `channels.yaml`. It runs once for each service
+ * that has no `package_policy`. The caller compiles them, so their number is limited; the limit is a guess.
+ */
+export const FIND_SERVICE_DECLARATIONS: Statement = {
+  name: 'find_service_declarations',
+  text: `
+SELECT (array_agg(d.id ORDER BY d.deployed_at, d.id))[1] AS id
+FROM deployment AS d
+JOIN deployment_file AS f ON f.deployment_id = d.id AND f.path = 'channels.yaml'
+WHERE d.tenant = $1::text AND d.module = $2::text
+  AND position('services'::bytea IN f.content) > 0 AND position(convert_to($3::text, 'UTF8') IN f.content) > 0
+GROUP BY sha256(f.content)
+ORDER BY min(d.deployed_at)
+LIMIT 50`,
+};
+
+export const findServiceDeclarations =
+  returningIds<[tenant: string, module: string, name: string]>(FIND_SERVICE_DECLARATIONS);
+
 export interface ServiceChange extends Partial<ServiceSettings> {
+  readonly packagePolicy?: ServicePolicy;
   readonly closesCircuit?: true;
 }
 
@@ -89,7 +112,7 @@ export interface ServiceChange extends Partial<ServiceSettings> {
 export async function changeService(
   transaction: Connection,
   { tenant, module, name }: ServiceName,
-  decide: (row: ServiceSettings, now: Date) => ServiceChange | null,
+  decide: (row: ServiceRow, now: Date) => ServiceChange | null,
 ): Promise<number> {
   const values = [newId(), tenant, module, name, JSON.stringify(NO_POLICY)];
   const [row] = await transaction.run<ServiceRow & { readonly now: Date }>(LOCK_SERVICE, values);
@@ -105,6 +128,7 @@ export async function changeService(
     next.pauseReason,
     isGated(next) && !isGated(row),
     change.closesCircuit === true || next.policy.circuit === null,
+    change.packagePolicy === undefined ? null : JSON.stringify(change.packagePolicy),
   ]);
   return isGated(next) ? (updated?.spreadMs ?? 0) : 0;
 }

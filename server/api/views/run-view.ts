@@ -21,7 +21,6 @@ type View = Record<string, unknown>;
 export function jobView(
   { position: _, terms, contentType, result, replacedBy, ...job }: JobRow,
   executions: readonly Execution[],
-  warnings: readonly JobWarning[],
 ): View {
   return {
     ...job,
@@ -30,7 +29,6 @@ export function jobView(
     executions: executions.map(executionView),
     ...resultView(contentType, result),
     ...(replacedBy === null ? {} : { replacedBy }),
-    ...warningsView(warnings),
   };
 }
 

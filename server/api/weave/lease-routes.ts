@@ -13,7 +13,6 @@ import type { Registration } from '../../../engine/store/workers/workers.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor, type CallerTasks } from '../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../http/answer.ts';
-import type { Services } from '../services.ts';
 import { bodyJson } from '../views/task-body.ts';
 import { proofOf, readProof, workerOf } from './proof.ts';
 import { weaveRoute } from './protocol.ts';
@@ -33,7 +32,8 @@ export const claimRoute = weaveRoute({
   handle: async (call, services) => {
     const worker = await workerOf(services, call, call.body.worker_id);
     const { id: workerId, channels } = worker;
-    const maxTasks = allowedTasks(services, worker, call.body.limit);
+    const maxTasks = call.body.limit;
+    checkField('limit', countViolation(maxTasks, services.tasks.limits.maxTasks));
     const tasks = tasksFor(services, call);
     const demand = { workerId, channels, maxTasks, lockDurationMs: null, waitMs: 0, isPolling: true };
     const fetched = await tasks.fetch(demand, call.signal);
@@ -41,26 +41,6 @@ export const claimRoute = weaveRoute({
     return { undelivered: fetched.release, ...jsonText(`[${leases.join(',')}]`) };
   },
 });
-
-function allowedTasks(
-  { tasks, settings, ceilingUse }: Services,
-  worker: Registration,
-  amount: number,
-): number {
-  const { maxTasks: ceiling, enforcesCeilings } = settings.externalTask;
-  if (amount <= ceiling) return amount;
-  if (enforcesCeilings) checkField('limit', countViolation(amount, tasks.limits.maxTasks));
-  ceilingUse.exceeded(
-    { tenant: worker.tenant ?? '', module: worker.module ?? '' },
-    {
-      setting: 'sutra.external-task.max-tasks',
-      source: 'a Weave claim',
-      amount,
-      ceiling,
-    },
-  );
-  return ceiling;
-}
 
 async function firstLease(tasks: CallerTasks, worker: Registration, task: LockedTask): Promise<string> {
   const { id: taskId, lockToken, lockExpiresAt } = task;

@@ -1,7 +1,7 @@
-/** A job for a channel that only another module declares gets a warning through every door, or is refused by a setting. */
+/** A job goes to the package that declares its channel, or is refused. It never runs without that channel's rules. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { Client } from '../../../worker/index.ts';
+import { cancelWaitingJob, Client } from '../../../worker/index.ts';
 import { grant, taken } from '../../features/send/shop.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
@@ -10,49 +10,100 @@ import { sql } from '../../support/own-servers.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../support/principals.ts';
 
 const code = 'SUTRA.RUN.CHANNEL_ELSEWHERE';
-const NAMED =
-  /the channel "charge" is declared in main\/shop, and a job in default\/default gets none of its rules/;
+const NAMED = /"charge" is declared in main\/shop, and a job in \w+\/\w+ would get none of its rules/;
 const SCHEDULE = { cron: '0 2 29 2 *', channel: 'charge' };
-const files = {
-  'package.yaml': "labels: { tenant: main, module: shop, version: '1' }",
-  'channels.yaml': 'channels: [{ name: charge, transport: pull, task: { effect: once } }]',
-};
 
 for (const target of postgresqlOnly()) {
-  describe('a job that passes by its declared channel', () => {
+  describe('a job whose channel another module declares', () => {
     let store, engine;
-    const events = [];
-    const log = { info() {}, warn: (event, fields) => events.push({ event, ...fields }), error() {} };
     const clientOf = (options = {}) => new Client({ baseUrl: engine.url, auth: ADMIN_KEY, ...options });
+    const declare = (tenant, module, channel) =>
+      engine.deploy({
+        'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: '1' }`,
+        'channels.yaml': `channels: [{ name: ${channel}, transport: pull, task: { effect: once } }]`,
+      });
+    async function placeOf({ runId }) {
+      const { tenant, module } = await clientOf().getRun(runId);
+      return `${tenant}/${module}`;
+    }
+    const producer = async (...tenants) => {
+      const grants = tenants.map((tenant) => ({ role: 'producer', tenant }));
+      return clientOf({ auth: (await principalWith(engine, grants)).key });
+    };
     before(async () => {
       store = await target.create();
-      engine = await startSecured({ database: await store.open(), log });
-      await engine.deploy(files);
+      engine = await startSecured({ database: await store.open() });
+      await declare('main', 'shop', 'charge');
     });
     after(async () => {
       await engine.stop();
       await store.drop();
     });
 
-    it('is added, and the answer, its view, the client and the log name the package', async (t) => {
-      const warned = t.mock.method(console, 'error', () => {});
+    it('goes to that module, alone, in a list and from the command', async () => {
       const client = clientOf();
-      const job = await client.enqueue('charge', {});
-      const answers = [
-        job,
-        await client.getStep(job),
-        (await client.getRun(job.runId)).steps[0],
-        await client.setSchedule('leap', SCHEDULE),
-        (await client.listSchedules()).schedules[0],
+      const env = { ENGINE_URL: engine.url, ENGINE_API_KEY: ADMIN_KEY };
+      const jobs = [
+        await client.enqueue('charge', {}),
+        await client.enqueue('charge', {}, { tenant: 'main' }),
+        await client.enqueue('charge', {}, { module: 'shop' }),
+        await (await producer('north', 'main')).enqueue('charge', {}),
+        ...(await client.enqueueMany('charge', [{ input: 1 }, { input: 2 }])),
+        JSON.parse((await sutra(['job', 'enqueue', 'charge', '--json'], env)).stdout),
       ];
-      for (const { warnings } of answers) assert.match(warnings[0].message, NAMED);
-      const logged = events.filter(({ event }) => event === 'job.misplaced');
-      assert.deepEqual([warned.mock.callCount(), logged.length], [1, 1]);
-      assert.match(warned.mock.calls[0].arguments[0], NAMED);
-      assert.match(logged[0].notice, NAMED);
+      for (const job of jobs) assert.equal(await placeOf(job), 'main/shop');
+      assert.equal((await client.getStep(jobs[0])).policy.effect, 'once');
+      assert.equal(await placeOf(await client.enqueue('declared-nowhere', {})), 'default/default');
     });
 
-    it("gets the package's defaults on a declared channel, and a warning on any other", async (t) => {
+    it('is refused if it, its run, its schedule or its grant names another module', async () => {
+      const client = clientOf();
+      const refusal = { code, status: 422, message: NAMED };
+      await assert.rejects(client.enqueue('charge', {}, { tenant: 'default' }), refusal);
+      await assert.rejects(
+        client.enqueue('charge', {}, { runId: (await client.createRun('r')).id }),
+        refusal,
+      );
+      await assert.rejects(client.setSchedule('leap', { module: 'new', ...SCHEDULE }), refusal);
+      await assert.rejects(cancelWaitingJob(client, 'charge', 'A', { module: 'new' }), refusal);
+      await grant(store.url, 'job', 'main/crm/charge');
+      await sql(store.url, `SELECT sutra_enqueue('{"channel": "charge", "input": 1}')`);
+      await taken(store.url);
+      assert.deepEqual(await sql(store.url, 'SELECT code FROM dead_letter'), [{ code }]);
+    });
+
+    it('uses and names only the packages that the caller can reach', async () => {
+      assert.equal(await placeOf(await (await producer('north')).enqueue('charge', {})), 'north/default');
+      await Promise.all([declare('east', 'a', 'twice'), declare('east', 'b', 'twice')]);
+      await declare('west', 'c', 'twice');
+      await assert.rejects((await producer('east')).enqueue('twice', {}), {
+        code,
+        message: /declared in east\/., east\/., and a job/,
+      });
+      assert.equal(await placeOf(await (await producer('west')).enqueue('twice', {})), 'west/c');
+      await declare('default', 'default', 'twice');
+      assert.equal(await placeOf(await clientOf().enqueue('twice', {})), 'default/default');
+    });
+
+    it('still finds the keys of jobs that were added before the channel was declared', async () => {
+      const client = clientOf();
+      const remind = (key) => client.enqueue('remind', {}, { delay: 'P1D', replace: { key } });
+      const keyed = (input, options) => client.enqueue('remind', input, { idempotencyKey: 'K', ...options });
+      const [first, cancelled, replaced] = [await keyed(1), await remind('A'), await remind('B')];
+      await declare('main', 'reminders', 'remind');
+      for (const options of [{}, { tenant: 'default', module: 'default' }])
+        assert.equal((await keyed(1, options)).id, first.id);
+      await assert.rejects(keyed(2), { code: 'SUTRA.INBOUND.KEY_REUSED', status: 422 });
+      assert.equal((await cancelWaitingJob(client, 'remind', 'A')).job.id, cancelled.id);
+      const replacement = await remind('B');
+      assert.deepEqual(
+        [(await client.getStep(replaced)).status, await placeOf(replacement)],
+        ['SKIPPED', 'main/reminders'],
+      );
+      assert.equal((await cancelWaitingJob(client, 'remind', 'B')).job.id, replacement.id);
+    });
+
+    it("gets the package's defaults on a declared channel, and never runs without their effect", async (t) => {
       t.mock.method(console, 'error', () => {});
       const deploy = (version, task, channel) =>
         engine.deploy({
@@ -62,21 +113,20 @@ for (const target of postgresqlOnly()) {
       const client = clientOf({ tenant: 'south', module: 'bank' });
       await deploy(1, '{ lost-lock: spends }', 'notify');
       assert.equal((await client.enqueue('payout', {})).warnings, undefined);
-      await deploy(2, '{ effect: once }', 'transfer');
+      await deploy(2, '{ timeout: PT1M }', 'inform');
       const [warning] = (await client.enqueue('payout', {})).warnings;
       assert.equal(warning.code, 'SUTRA.RUN.DEFAULTS_NOT_APPLIED');
-      assert.match(warning.message, /no channel "payout".*defaults \(effect\)/);
+      assert.match(warning.message, /no channel "payout".*defaults \(timeout\)/);
+      await deploy(3, '{ effect: once }', 'transfer');
+      for (const channel of ['payout', 'unseen'])
+        await assert.rejects(client.enqueue(channel, {}), {
+          code: 'SUTRA.RUN.CHANNEL_INVALID',
+          message: /effect/,
+        });
       assert.equal((await client.enqueue('payout', {}, { module: 'crm' })).warnings, undefined);
-      await deploy(3, '{ effect: once }', 'payout');
+      await deploy(4, '{ effect: once }', 'payout');
       const job = await client.enqueue('payout', {});
       assert.deepEqual([job.warnings, (await client.getStep(job)).policy.effect], [undefined, 'once']);
-    });
-
-    it('names no package that the caller cannot reach', async () => {
-      const { key } = await principalWith(engine, [{ role: 'producer', tenant: 'north' }]);
-      const client = clientOf({ auth: key });
-      const job = await client.enqueue('charge', {});
-      assert.deepEqual([job.warnings, (await client.getStep(job)).warnings], [undefined, undefined]);
     });
 
     it("finds the channel by the client's tenant and module, unless the call names others", async () => {
@@ -86,49 +136,39 @@ for (const target of postgresqlOnly()) {
       assert.equal((await client.listSchedules()).schedules.length, 1);
       const { tenant, module } = await client.createRun('other', { module: 'crm' });
       assert.deepEqual([tenant, module], ['main', 'crm']);
-    });
-
-    it('gets a warning from the command, which reads the tenant and module from the environment', async () => {
-      const env = { ENGINE_URL: engine.url, ENGINE_API_KEY: ADMIN_KEY };
-      assert.match((await sutra(['job', 'enqueue', 'charge'], env)).stderr, NAMED);
-      const placed = await sutra(['job', 'enqueue', 'charge'], {
+      const env = {
+        ENGINE_URL: engine.url,
+        ENGINE_API_KEY: ADMIN_KEY,
         ENGINE_TENANT: 'main',
-        ENGINE_MODULE: 'shop',
-        ...env,
-      });
-      assert.deepEqual([placed.code, placed.stderr], [0, '']);
+        ENGINE_MODULE: 'crm',
+      };
+      assert.match((await sutra(['job', 'enqueue', 'charge'], env)).stderr, NAMED);
     });
 
-    it('is refused with sutra.run.refuse-misplaced-jobs, over HTTP and by SQL', async () => {
-      await engine.stop();
-      engine = await startSecured({
-        database: await store.open(),
-        log,
-        env: { SUTRA_RUN_REFUSE_MISPLACED_JOBS: 'true' },
-      });
-      const client = clientOf();
-      await assert.rejects(client.enqueue('charge', {}), { code, status: 422, message: NAMED });
-      await assert.rejects(client.setSchedule('leap', { module: 'new', ...SCHEDULE }), { code });
-      assert.equal((await client.enqueue('declared-nowhere', {})).duplicate, false);
-      await grant(store.url, 'job', 'main/crm/charge');
-      await sql(store.url, `SELECT sutra_enqueue('{"channel": "charge", "input": 1}')`);
-      await taken(store.url);
-      assert.deepEqual(await sql(store.url, 'SELECT code FROM dead_letter'), [{ code }]);
-    });
-
-    it('is refused when its schedule fires, if the channel was declared later and within reach', async () => {
-      const { key } = await principalWith(engine, [{ role: 'producer', tenant: 'south' }]);
+    it("is placed each time that its schedule fires, within its author's reach", async () => {
       const everySecond = { cron: '* * * * * *', channel: 'later' };
-      await clientOf().setSchedule('reached', everySecond);
-      await clientOf({ auth: key }).setSchedule('unreached', everySecond);
-      await engine.deploy({
-        'package.yaml': files['package.yaml'].replace('shop', 'later'),
-        'channels.yaml': files['channels.yaml'].replace('charge', 'later'),
-      });
-      const fired = `SELECT outcome FROM schedule
-        WHERE channel = 'later' AND last_due_at > '${new Date().toISOString()}' ORDER BY name`;
-      await eventually(async () => (await sql(store.url, fired)).length === 2);
-      assert.deepEqual(await sql(store.url, fired), [{ outcome: code }, { outcome: 'ENQUEUED' }]);
+      await clientOf().setSchedule('a-placed', everySecond);
+      await clientOf().setSchedule('b-stored', everySecond);
+      await sql(store.url, `UPDATE schedule SET terms = terms - 'named' WHERE name = 'b-stored'`);
+      await clientOf().setSchedule('c-named', { tenant: 'default', ...everySecond });
+      await (await producer('south')).setSchedule('d-unreached', everySecond);
+      await declare('main', 'later', 'later');
+      const fired = `SELECT CASE outcome WHEN 'ENQUEUED' THEN run.tenant ELSE outcome END AS place, last_due_at AS at
+        FROM schedule LEFT JOIN run ON run.id = last_run_id
+        WHERE channel = 'later' AND last_due_at > '${new Date().toISOString()}' ORDER BY schedule.name`;
+      await eventually(async () => (await sql(store.url, fired)).length === 4);
+      const rows = await sql(store.url, fired);
+      assert.deepEqual(
+        rows.map(({ place }) => place),
+        ['main', 'main', code, 'south'],
+      );
+      const narrower = await principalWith(engine, [{ role: 'producer', tenant: 'default' }]);
+      for (const name of ['a-placed', 'c-named']) {
+        const query = 'at=2020-01-01T00:00:00Z&acknowledgeDuplicateRisk=true';
+        const { body } = await narrower.post(`/sutra/schedules/${name}/run?${query}`, {});
+        assert.equal(body.code, code);
+        assert.doesNotMatch(JSON.stringify(body), /main\/later|"main"/);
+      }
     });
   });
 }

@@ -21,9 +21,7 @@ it('has a row for every ceiling, and for every key of a task', () => {
   const limits = Object.keys(settingRows).filter((key) => key.includes('.max-') || ceilingKeys.includes(key));
   const listed = [...Object.keys(CEILINGS), ...NOT_ASKED_FOR.map((name) => `sutra.${name}`)];
   assert.deepEqual(listed.toSorted(), limits.toSorted());
-  const ways = Object.values(CEILINGS).flatMap(({ refused, warned }) =>
-    Object.keys({ ...refused, ...warned }),
-  );
+  const ways = Object.values(CEILINGS).flatMap(({ refused }) => Object.keys(refused));
   assert.deepEqual(
     TASK_KEYS.filter((key) => !ways.includes(`a channel's ${key}`)).toSorted(),
     UNBOUNDED_TASK_KEYS,
@@ -39,34 +37,22 @@ async function assertOutcome(engine, key, ask, amount, expected) {
   if (expected === 'refused') return assert.ok(status < 500 && answer.includes(mark), answer);
   const told = answer + engine.log.lines.slice(loggedCount).join('\n');
   assert.equal(told.includes(key), expected !== 'silent', told);
-  if (expected !== 'warned') return;
-  const { exceeded } = (await engine.get('/sutra/ceilings')).body.ceilings.find((each) => each.key === key);
-  assert.equal(
-    exceeded.find((each) => JSON.stringify(each).includes(asker.name))?.mostAsked,
-    formatCeiling(key, amount),
-  );
 }
 
 for (const target of postgresqlOnly()) {
   describe(`every ceiling against every way of asking, on ${target.name}`, () => {
-    let lenient, enforcing;
+    let engine;
     before(async () => {
-      lenient = await startSecured({ database: await target.open(), env, registered });
-      enforcing = await startSecured({
-        database: await target.open(),
-        env: { ...env, SUTRA_CEILINGS_ENFORCE: 'true' },
-        registered,
-      });
+      engine = await startSecured({ database: await target.open(), env, registered });
     });
-    after(() => Promise.all([lenient.stop(), enforcing.stop()]));
+    after(() => engine.stop());
 
     for (const [key, row] of Object.entries(CEILINGS)) {
-      for (const outcome of ['refused', 'warned', 'lowered']) {
+      for (const outcome of ['refused', 'lowered']) {
         for (const [way, ask] of Object.entries(row[outcome] ?? {})) {
           it(`${way} may reach ${key}, and over it is ${outcome}`, async () => {
-            await assertOutcome(enforcing, key, ask, row.ceiling, 'silent');
-            await assertOutcome(lenient, key, ask, row.ceiling * 2, outcome);
-            if (outcome === 'warned') await assertOutcome(enforcing, key, ask, row.ceiling * 2, 'refused');
+            await assertOutcome(engine, key, ask, row.ceiling, 'silent');
+            await assertOutcome(engine, key, ask, row.ceiling * 2, outcome);
           });
         }
       }

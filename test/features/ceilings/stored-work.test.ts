@@ -1,4 +1,4 @@
-/** An operator turns `sutra.ceilings.enforce` on, under packages and tasks that exceed a ceiling. */
+/** An operator lowers the ceilings under packages and tasks that then exceed them. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { loadSettings } from '../../../config/load.ts';
@@ -11,7 +11,6 @@ import { principalWith, startSecured } from '../../support/principals.ts';
 import { Asker } from './ways.ts';
 
 const LOW = { SUTRA_EXTERNAL_TASK_MAX_RETRY_TIMEOUT: 'PT0.01S', SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S' };
-const ENFORCED = { ...LOW, SUTRA_CEILINGS_ENFORCE: 'true' };
 const slow = { retry: { attempts: 3, delay: 'PT12H' } };
 const slowPolicy = {
   maxAttempts: 3,
@@ -31,14 +30,13 @@ function lint(delay, env) {
   });
 }
 
-it('lints a long delay as advice, and as an error if ceilings are enforced', () => {
-  const [[advice], [error]] = [lint('PT12H', LOW), lint('PT12H', ENFORCED)];
-  assert.deepEqual([advice.isAdvice, error.severity, lint('PT0.01S', ENFORCED)], [true, 'error', []]);
+it('lints a long delay as an error', () => {
+  assert.deepEqual([lint('PT12H', LOW)[0].severity, lint('PT0.01S', LOW)], ['error', []]);
   assert.match(lint('P30M', LOW)[0].message, /for minutes, write PT30M/);
 });
 
 for (const target of anyDatabase()) {
-  describe(`stored work under enforced ceilings, on ${target.name}`, () => {
+  describe(`stored work under lowered ceilings, on ${target.name}`, () => {
     let store, engine, packaged, queued, scheduled, published, repeated, keyed, runId, firstAnswers;
 
     /** Submits a job over the ceiling by each way of HTTP. */
@@ -56,7 +54,7 @@ for (const target of anyDatabase()) {
 
     before(async () => {
       store = await target.createInProcess();
-      engine = await TestEngine.start({ database: await store.open(), env: LOW });
+      engine = await TestEngine.start({ database: await store.open() });
       const askers = Array.from({ length: 6 }, () => new Asker(engine));
       [packaged, queued, scheduled, published, repeated, keyed] = askers;
       runId = (await engine.post('/sutra/runs', { module: keyed.name, name: 'keys' })).body.id;
@@ -74,7 +72,7 @@ for (const target of anyDatabase()) {
       await engine.stop();
       engine = await startSecured({
         database: await store.open(),
-        env: { ...ENFORCED, SUTRA_EXTERNAL_TASK_MAX_RETRIES: '5' },
+        env: { ...LOW, SUTRA_EXTERNAL_TASK_MAX_RETRIES: '5' },
       });
       for (const asker of askers) asker.engine = engine;
     });
@@ -82,7 +80,7 @@ for (const target of anyDatabase()) {
 
     it('retries stored tasks, and jobs that name no delay, after the ceiling', async () => {
       const plain = new Asker(engine);
-      assert.equal((await plain.job({ retry: 3 })).body.warnings[0].code, 'SUTRA.RUN.OVER_CEILING');
+      assert.equal((await plain.job({ retry: 3 })).status, 201);
       for (const asker of [packaged, queued, scheduled, plain]) {
         await asker.report('failure', { errorMessage: 'no' }, engine.fetchTask(asker.name));
         assert.equal((await engine.fetchTask(asker.name)).retries, 2);
@@ -122,8 +120,8 @@ for (const target of anyDatabase()) {
       const runs = async () => (await engine.get(`/sutra/runs?module=${keyed.name}`)).body.runs.length;
       const runCount = await runs();
       assert.deepEqual(
-        (await submitEach('old')).map(({ status, body }) => [status, body.id, body.warnings]),
-        firstAnswers.map(({ body }) => [200, body.id, body.warnings]),
+        (await submitEach('old')).map(({ status, body }) => [status, body.id]),
+        firstAnswers.map(({ body }) => [200, body.id]),
       );
       for (const { body } of await submitEach('new')) assert.equal(body.code, 'SUTRA.HTTP.FIELD_INVALID');
       const isTakenBySql = async (idempotencyKey) =>

@@ -1,6 +1,6 @@
 /**
  * Every ceiling against every way of asking. A row asks for the amount `n`, which is in milliseconds for a duration. Over the
- * ceiling, a way is always `refused`, or is `warned` unless ceilings are enforced, or is `lowered` with a line in the log.
+ * ceiling, a way is `refused`, or is `lowered` with a line in the log.
  */
 import { formatDuration as iso } from '../../../base/iso8601.ts';
 
@@ -83,8 +83,8 @@ export const CEILINGS = {
       'a channel of a fetch': (ask, n) => ask.fetch({ channels: [{ name: ask.name, maxTasks: n }] }),
       'a batch of completions': (ask, n) => ask.batchOf('complete', n),
       'a batch of failures': (ask, n) => ask.batchOf('failure', n),
+      'a Weave claim': (ask, n) => ask.weaveClaim(n),
     },
-    warned: { 'a Weave claim': (ask, n) => ask.weaveClaim(n) },
   },
   'sutra.external-task.max-retries': {
     ceiling: 5,
@@ -103,8 +103,8 @@ export const CEILINGS = {
       'an update of Camunda 7': (ask, n) => ask.camunda7('retries', { retries: n }),
       'a failure of Camunda 8': (ask, n) => ask.camunda8('POST', '/failure', { retries: n }),
       'an update of Camunda 8': (ask, n) => ask.camunda8('PATCH', '', { changeset: { retries: n } }),
+      'a repeated call': (ask, n) => ask.step(repeated(n, 1_000)),
     },
-    warned: { 'a repeated call': (ask, n) => ask.step(repeated(n, 1_000)) },
     lowered: { 'a registered function': (ask, n) => ask.registered({ retries: n }) },
   },
   'sutra.external-task.max-retry-timeout': {
@@ -116,8 +116,6 @@ export const CEILINGS = {
       'an unlock on a stream': (ask, n) => ask.stream('unlock', { delay: iso(n) }),
       'a failure of Camunda 7': (ask, n) => ask.camunda7('failure', { retries: 1, retryTimeout: n }),
       'a failure of Camunda 8': (ask, n) => ask.camunda8('POST', '/failure', { retries: 1, retryBackOff: n }),
-    },
-    warned: {
       ...waysOfRetry(delayed),
       ...waysOfPolicy((n) => [2, n]),
       ...waysOfFailure('retryAfter', iso),
@@ -138,8 +136,6 @@ export const CEILINGS = {
     refused: {
       "a channel's buffer": (ask, n) => ask.inbound({ buffer: iso(n) }),
       'a message of Camunda 8 that waits': (ask, n) => ask.zeebeWait().then(() => ask.camunda8Message(n)),
-    },
-    warned: {
       'a message of Camunda 8 that is received': (ask, n) => ask.starter().then(() => ask.camunda8Message(n)),
     },
   },

@@ -141,22 +141,71 @@ for (const target of anyDatabase()) {
       );
     });
 
-    test('a later deployment keeps the policy and the pause, and says so', async () => {
-      const it = await stage(engine, 'again', { again: null }, gated('again'));
-      await it.pause('again');
-      const deploy = async (services, version) => {
-        const files = Object.entries(servicePackage('again', { again: null }, services, version)).map(
-          ([path, text]) => ({ path, text }),
-        );
-        const { warnings } = (await engine.post('/admin/deployments', { files })).body;
-        return warnings.map(({ code }) => code).filter((code) => code.startsWith('SUTRA.SERVICE'));
+    const deployOf =
+      (name) =>
+      async (policy, version, query = '') => {
+        const files = Object.entries(
+          servicePackage(name, { [name]: null }, policy && { [name]: policy }, version),
+        ).map(([path, text]) => ({ path, text }));
+        const { warnings } = (await engine.post(`/admin/deployments${query}`, { files })).body;
+        return warnings
+          .filter(({ code }) => code === 'SUTRA.SERVICE.POLICY_KEPT')
+          .map(({ message }) => message);
       };
-      assert.deepEqual(await deploy(gated('again'), '2.0.0'), []);
-      assert.deepEqual(await deploy({ again: { 'max-concurrent': 1 } }, '3.0.0'), [
-        'SUTRA.SERVICE.POLICY_KEPT',
-      ]);
-      const { status, policy } = await it.service('again');
-      assert.deepEqual([status, policy.maxConcurrent], ['paused', 99]);
+    const limitsOf = async (name) => {
+      const { maxConcurrent, rateLimitPerMinute } = (await engine.get('/sutra/services')).body.services.find(
+        (service) => service.name === name,
+      ).policy;
+      return [maxConcurrent, rateLimitPerMinute];
+    };
+    async function operatorSets(name, policy) {
+      const path = `/admin/services/${name}/policy`;
+      const { policyVersion: expectedVersion } = (await engine.get(path)).body;
+      assert.equal((await engine.call('PUT', path, { expectedVersion, ...policy })).status, 200);
+    }
+
+    test('a later deployment lowers, adds and removes limits, and keeps the pause', async () => {
+      const it = await stage(engine, 'again', { again: null }, gated('again'));
+      const deploy = deployOf('again');
+      await it.pause('again');
+      assert.deepEqual(await deploy({ 'max-concurrent': 1, 'per-minute': 50 }, '2.0.0'), []);
+      assert.deepEqual([(await it.service('again')).status, await limitsOf('again')], ['paused', [1, 50]]);
+      assert.deepEqual(await deploy(undefined, '3.0.0'), []);
+      assert.deepEqual(await limitsOf('again'), [null, null]);
+    });
+
+    test("a deployment keeps only an operator's value, and says so until the two agree", async () => {
+      const deploy = deployOf('kept');
+      await deploy({ 'max-concurrent': 10, 'per-minute': 100 }, '1.0.0');
+      await operatorSets('kept', { maxConcurrent: 3, rateLimitPerMinute: 100 });
+      const lower = { 'max-concurrent': 2, 'per-minute': 50 };
+      for (const query of ['?dryRun=true', '', ''])
+        assert.match(
+          (await deploy(lower, '2.0.0', query))[0],
+          /keeps the max-concurrent \(3\) that an operator/,
+        );
+      assert.deepEqual(await limitsOf('kept'), [3, 50]);
+      assert.deepEqual(await deploy({ 'max-concurrent': 3 }, '3.0.0'), []);
+      assert.deepEqual(await deploy({ 'max-concurrent': 1 }, '4.0.0'), []);
+      assert.deepEqual(await limitsOf('kept'), [1, null]);
+    });
+
+    test("a row from before the upgrade tells the first package's values from an operator's", async () => {
+      const first = { 'max-concurrent': 10, 'per-minute': 100 };
+      const lower = { 'max-concurrent': 2, 'per-minute': 50 };
+      for (const [name, version, stored, expected] of [
+        ['untouched', 1, 10, [2, 50]],
+        ['overridden', 2, 7, [7, 50]],
+      ]) {
+        const deploy = deployOf(name);
+        await deploy(first, '1.0.0');
+        await deploy(lower, '2.0.0');
+        const text = `UPDATE service SET package_policy = NULL, policy_version = ${version}, revision = revision + 1,
+          policy = policy || '{"maxConcurrent": ${stored}, "perMinute": 100}' WHERE name = '${name}'`;
+        await engine.engine.database.run({ name: '', text }, []);
+        assert.equal((await deploy(lower, '2.0.0')).length, version - 1);
+        assert.deepEqual(await limitsOf(name), expected);
+      }
     });
 
     test("a name is looked up in the caller's scope", async () => {

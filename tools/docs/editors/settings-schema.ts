@@ -32,7 +32,8 @@ function schemaAt(path: string): NamedSchema {
 
 function retiredSchema({ values, reason }: RetiredSetting): Schema {
   const numbers = values.map(Number).filter(Number.isFinite);
-  return { description: `Retired: delete this line. ${reason}`, enum: [...values, ...numbers] };
+  const booleans = [true, false].filter((value) => values.includes(String(value)));
+  return { description: `Retired: delete this line. ${reason}`, enum: [...values, ...numbers, ...booleans] };
 }
 
 function settingSchema(key: SettingKey): Schema {

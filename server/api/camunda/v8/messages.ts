@@ -71,31 +71,18 @@ async function publish(services: Services, call: CamundaCall<RequestBody>): Prom
   const message = messageOf(call, messageId);
   requireWholeTenant(call.scope, message.tenant, message.channel);
   const { maxDurationMs } = services.settings.buffer;
-  // Unless ceilings are enforced, a `timeToLive` over the limit is refused only if no instance can receive the message now.
-  const isTooLong = timeToLiveMs > maxDurationMs;
-  const isRefused = isTooLong && services.settings.externalTask.enforcesCeilings;
-  const outcomes = isRefused
-    ? []
-    : await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliverOrBuffer');
-  if (outcomes.length === 0 && isTooLong) {
+  if (timeToLiveMs > maxDurationMs) {
     const ceiling = `sutra.buffer.max-duration allows ${formatDuration(maxDurationMs)}`;
     throw body.refusal('timeToLive', `is ${timeToLiveMs} ms, but ${ceiling}`, {
       ceiling: 'sutra.buffer.max-duration',
       value: timeToLiveMs,
     });
   }
+  const outcomes = await deliver(services, message, timeToLiveMs, 'deliverOrBuffer');
   if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and its channel has no buffer');
   // A message is a duplicate only if every module has seen it, since an earlier attempt may have reached only some.
   const isKnown = outcomes.length > 0 && outcomes.every(({ isDuplicate }) => isDuplicate);
   if (isKnown) throw published(message, messageId);
-  if (isTooLong) {
-    services.log.warn('buffer.not-kept', { channel: message.channel, timeToLiveMs, maxDurationMs });
-    const source = `the message ${quoteText(message.channel)}`;
-    services.ceilingUse.exceeded(
-      { tenant: message.tenant, module: '' },
-      { setting: 'sutra.buffer.max-duration', source, amount: timeToLiveMs, ceiling: maxDurationMs },
-    );
-  }
   return answer(message, {});
 }
 

@@ -1,6 +1,7 @@
 /** Routes that show services, set their policies, and pause and resume them. See docs/reference/task-options.md. */
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
+import { excessRefusal } from '../../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
 import { MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../../../../definitions/model/backoff.ts';
@@ -210,14 +211,14 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
       codes: [...CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
       auditDetail: ({ query, body: { expectedVersion, policy } }) => ({ ...query, expectedVersion, policy }),
-      handle: async ({ params, query, body, scope }, { ceilingUse }) => {
+      handle: async ({ params, query, body, scope }) => {
         const filter = { scope, ...query };
         const excess = delayExcess(
           `the policy of service ${quoteText(params.name)}`,
           body.policy.backoff,
           settings.externalTask,
         );
-        if (excess !== null) ceilingUse.admit(await policies.get(params.name, filter), excess, 'preset');
+        if (excess !== null) throw excessRefusal(excess, 'preset');
         return answer(await policies.setPolicy(params.name, filter, body));
       },
     }),

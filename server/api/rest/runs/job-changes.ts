@@ -1,17 +1,15 @@
 /** The routes that move and cancel a waiting job by its key. See docs/reference/jobs.md. */
 import type { z } from 'zod';
 import { nameViolation } from '../../../../channels/pull/task-limits.ts';
-import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { requireKey, type JobChange } from '../../../../engine/runs/job-change.ts';
 import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { nullish, object, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestBody, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
 import { headerKeyOf, timeFields } from './job-fields.ts';
-import { moduleFields, moduleOf } from './run-fields.ts';
+import { jobModuleFields, placeOfJob } from './run-fields.ts';
 
 export type WantedChange = Pick<JobChange, 'key' | 'time'> & { readonly idempotencyKey: string | null };
 type Placed = WantedChange & Record<'tenant' | 'module', string | null> & { readonly channel: string };
@@ -23,7 +21,7 @@ const keyFields = {
     'Default: the header `Idempotency-Key`. A request over HTTP needs one of them.',
   ),
 };
-const placeFields = { channel: name, ...moduleFields };
+const placeFields = { channel: name, ...jobModuleFields };
 
 function checkTime(context: z.core.ParsePayload<GivenTime>): void {
   const { delay, runAt } = context.value;
@@ -72,22 +70,27 @@ function changeRoute(
       'SUTRA.TENANT.RATE_EXCEEDED',
       'SUTRA.INBOUND.DEDUP_KEY_INVALID',
       'SUTRA.RUN.BUSY',
+      'SUTRA.RUN.CHANNEL_ELSEWHERE',
       ...codes,
     ],
     handle: async ({ body: given, headers, scope }, { runs, runChannels, rate }) => {
-      const address = { channel: given.channel, ...moduleOf(given, scope) };
-      requirePlace(scope, address);
+      const { address, usual } = await placeOfJob(runChannels, given, scope);
       rate?.take(address.tenant);
-      const { isDuplicate, ...changed } = await runs.change({
+      const change = {
         ...given,
-        ...address,
         idempotencyKey: requireKey(given.idempotencyKey ?? headerKeyOf(headers, nameViolation)),
         isQueued: false,
         submissionId: submissionIdOf(headers),
-      });
-      // A request for the wrong module finds nothing, and should learn why.
-      const warnings = changed.job === null ? runChannels.warningsFor(address, scope) : [];
-      return jsonAnswer(200, { duplicate: isDuplicate, ...changed, ...warningsView(warnings) });
+      };
+      let answer = await runs.change({ ...change, ...address });
+      // The job may have been added before a package declared its channel.
+      if (answer.job === null && usual !== null && runChannels.isMade(usual))
+        answer = await runs.change({ ...change, ...usual });
+      // A request for the wrong module finds nothing, while the job that it means still waits.
+      const refusal = answer.job === null ? runChannels.misplacement(address, scope) : null;
+      if (refusal !== null) throw refusal;
+      const { isDuplicate, ...changed } = answer;
+      return jsonAnswer(200, { duplicate: isDuplicate, ...changed });
     },
   });
 }

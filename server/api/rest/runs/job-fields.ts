@@ -14,7 +14,7 @@ import type { Call } from '../../http/route.ts';
 import { nullish, nullishOr, object, refuse } from '../request-fields.ts';
 import { jsonBody, type RestBody } from '../rest-route.ts';
 import { count, duration, name } from '../tasks/task-requests.ts';
-import { anyValue, attemptCount, attemptTimeout, moduleFields } from './run-fields.ts';
+import { anyValue, attemptCount, attemptTimeout, jobModuleFields } from './run-fields.ts';
 
 /** A job can be delayed by at most ten years. */
 export const MAX_DELAY_MS = 3_660 * 86_400_000;
@@ -151,7 +151,7 @@ export function singleJobBody(limits: TaskLimits): RestBody<PlacedJob> {
     idempotencyKey: nullish(name).describe(
       'It holds for each channel. Default: the header `Idempotency-Key`. Without either, every request adds a job.',
     ),
-    ...moduleFields,
+    ...jobModuleFields,
   });
   const placed = fields
     .check(checkTogether)

@@ -6,7 +6,6 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { nameViolation, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
-import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts';
 import { runNotFound, jobNotFound } from '../../../../engine/runs/refusals.ts';
 import { keyOfSingleJob } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -33,7 +32,7 @@ import { headerKeyOf, JOB_REFUSALS, jobBody } from './job-fields.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
 import { singleJobRoute } from './single-job.ts';
 
-type Deps = Pick<Services, 'database' | 'runs' | 'runChannels' | 'tasks' | 'rate'>;
+type Deps = Pick<Services, 'database' | 'runs' | 'tasks' | 'rate'>;
 
 /** These limit the executions shown for each job of a run, and for a job that is read alone. */
 const LISTED_EXECUTIONS = 10;
@@ -165,7 +164,6 @@ const readRoutes: readonly RestRoute[] = [
         jobView(
           job,
           executions.filter(({ taskId }) => taskId === job.id),
-          services.runChannels.warningsFor({ channel: job.channel, ...run }, scope),
         ),
       );
       return jsonAnswer(200, { ...run, steps: jobs, nextCursor });
@@ -184,7 +182,7 @@ const readRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The step.', 'Step') },
     codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
     handle: async ({ params, scope }, services) =>
-      jsonAnswer(200, await shownJob(services, scope, await jobIn(services, scope, params))),
+      jsonAnswer(200, await shownJob(services, await jobIn(services, scope, params))),
   }),
 ];
 
@@ -230,7 +228,7 @@ const cancelRoutes: readonly RestRoute[] = [
       const job = await afterCommit(jobIn(services, scope, params));
       if (job.status === 'SUCCEEDED' || job.status === 'SKIPPED')
         throw ended(`step ${job.id} is ${job.status}`);
-      return jsonAnswer(200, await afterCommit(shownJob(services, scope, job)));
+      return jsonAnswer(200, await afterCommit(shownJob(services, job)));
     },
   }),
 ];
@@ -293,21 +291,17 @@ async function jobIn(
   deps: Deps,
   scope: Scope,
   ids: { readonly id: string; readonly stepId: string },
-): Promise<JobRow & ChannelAddress> {
+): Promise<JobRow> {
   const { tenant, module } = await runIn(deps, scope, ids.id);
   const job = await readJob(deps.database, ids.id, ids.stepId);
   if (job === null || !isInScope(scope, { tenant, module, channel: job.channel }))
     throw jobNotFound(ids.id, ids.stepId);
-  return { tenant, module, ...job };
+  return job;
 }
 
-async function shownJob(
-  { database, runChannels }: Deps,
-  scope: Scope,
-  { tenant, module, ...job }: JobRow & ChannelAddress,
-): Promise<unknown> {
+async function shownJob({ database }: Deps, job: JobRow): Promise<unknown> {
   const executions = job.attempts === 0 ? [] : await listExecutions(database, [job.id], MAX_EXECUTIONS);
-  return jobView(job, executions, runChannels.warningsFor({ tenant, module, channel: job.channel }, scope));
+  return jobView(job, executions);
 }
 
 /** Returns null if the scope covers all channels of the run's module. */

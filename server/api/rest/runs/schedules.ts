@@ -64,7 +64,8 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
     auditDetail: ({ body: { channel, cron } }) => ({ channel, cron: cron.slice(0, 500) }),
     handle: async ({ params: { name }, body, scope }, { schedules }) => {
       const { retry, timeout: timeoutMs, priority, ...fields } = body;
-      const schedule = { name, terms: { retry, timeoutMs, priority }, ...fields, ...moduleOf(body, scope) };
+      const terms = { retry, timeoutMs, priority, named: { tenant: body.tenant, module: body.module } };
+      const schedule = { name, terms, ...fields, ...moduleOf(body, scope) };
       requirePlace(scope, schedule);
       const { isNew, warnings, ...stored } = await schedules.put(schedule, scope);
       return jsonAnswer(isNew ? 201 : 200, { ...stored, ...warningsView(warnings) });
@@ -83,11 +84,10 @@ const listRoute = defineRoute({
   summary: 'Lists schedules, oldest first, without their inputs.',
   query: { ...q.filters(lists.schedules), ...q.largePaging() },
   answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
-  handle: async ({ scope, query }, { database, runChannels }) => {
+  handle: async ({ scope, query }, { database }) => {
     const [filter, paging] = q.splitPage(query);
     const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, paging);
-    const schedules = rows.map((row) => ({ ...row, ...warningsView(runChannels.warningsFor(row, scope)) }));
-    return jsonAnswer(200, { schedules, nextCursor });
+    return jsonAnswer(200, { schedules: rows, nextCursor });
   },
 });
 

@@ -1,14 +1,13 @@
 /** The route that adds a job with a run of its own. See docs/reference/jobs.md. */
 import { traceOf } from '../../../../base/http/trace-context.ts';
 import { nameViolation, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
-import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { headerKeyOf, JOB_REFUSALS, singleJobBody } from './job-fields.ts';
-import { moduleOf } from './run-fields.ts';
+import { placeOfJob } from './run-fields.ts';
 
 export function singleJobRoute(limits: TaskLimits): RestRoute {
   return defineRoute({
@@ -28,11 +27,10 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
       201: jsonDoc('Added.', 'AddedJob'),
     },
     codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.INBOUND.DEDUP_KEY_INVALID', ...JOB_REFUSALS],
-    handle: async ({ body, headers, scope }, { runs, rate }) => {
-      const { job } = body;
-      const place = moduleOf(body, scope);
-      requirePlace(scope, { channel: job.channel, ...place });
-      rate?.take(place.tenant);
+    handle: async ({ body, headers, scope }, { runs, runChannels, rate }) => {
+      const { job, ...named } = body;
+      const { address, usual } = await placeOfJob(runChannels, { channel: job.channel, ...named }, scope);
+      rate?.take(address.tenant);
       const idempotencyKey = job.idempotencyKey ?? headerKeyOf(headers, nameViolation);
       const request = {
         trace: traceOf(headers),
@@ -40,7 +38,9 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
         ...job,
         idempotencyKey,
       };
-      const { isDuplicate, warnings, ...added } = await runs.enqueueSingle(place, request, scope);
+      const { isDuplicate, warnings, ...added } = await (usual === null
+        ? runs.enqueueSingle(address, request, scope)
+        : runs.enqueuePlaced(address, usual, request, scope));
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
         ...added,

@@ -121,7 +121,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
   AddedJob: object({ id: uuid, runId: uuid, ...added }),
   AddedStep: object({ id: uuid, ...added }),
-  ChangedJob: object({ ...keyOutcome('MOVED', 'CANCELLED'), duplicate: flag, 'warnings?': warnings }),
+  ChangedJob: object({ ...keyOutcome('MOVED', 'CANCELLED'), duplicate: flag }),
   Step: object({
     id: uuid,
     channel: text,
@@ -142,7 +142,6 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
       { id: uuid, runId: uuid },
       'The later job with the same key of `debounce` or `replace`.',
     ),
-    'warnings?': warnings,
     'result?': anyJson,
     'resultBase64?': text,
     'resultContentType?': text,

@@ -265,7 +265,6 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         ),
       }),
     ),
-    enforced: { type: 'boolean', description: 'The setting `sutra.ceilings.enforce`.' },
     lastReload: orNull(
       object({
         at: instant,

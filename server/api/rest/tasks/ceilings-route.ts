@@ -45,7 +45,6 @@ export const ceilingsRoute = defineRoute({
     // Only a caller without a scope sees the last reload, because its errors quote the installation's settings file.
     return jsonAnswer(200, {
       ceilings,
-      enforced: settings.externalTask.enforcesCeilings,
       lastReload: scope === null ? reloadView(lastReload()) : null,
     });
   },

@@ -54,7 +54,7 @@ const READABLE = {
   send_grant: 'role_name',
   send_queue: 'headers body',
   schedule: 'cron time_zone overlap terms',
-  service: 'policy pause_reason starts',
+  service: 'policy pause_reason starts package_policy',
   set_aside: 'table_name content',
   signal_delivery: 'trace',
   schema_migration: 'checksum',
