@@ -74,6 +74,18 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     name: '--keep-types',
     reason: 'A string in the place of a date, a time or a duration is always read as one.',
   },
+  {
+    kind: 'flag',
+    command: 'deploy',
+    name: '--strict',
+    reason: 'Every deployment is refused if it may do harm. `--accept` takes an intended change.',
+  },
+  {
+    kind: 'flag',
+    command: 'instance migrate',
+    name: '--strict',
+    reason: 'Every migration is refused if it may do harm. `--accept` takes an intended change.',
+  },
 ];
 
 export const retiredSettings = retired.filter((row) => row.kind === 'setting');

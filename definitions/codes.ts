@@ -284,36 +284,60 @@ export const definitionsCodes = {
     'Change the element as the finding says.',
   ),
   'SUTRA.CHANGE.CONTRACT_BROKEN': mistake(
-    "A warning: a channel's new input, answer or message does not fit a version that is still running.",
+    "A finding: a channel's new input, answer or message does not fit a version that is still running.",
     'Keep the channel as it was, and add a second one for the new contract.',
   ),
   'SUTRA.CHANGE.CHANNEL_GONE': mistake(
-    'A warning: the new version lacks a channel that a running version can still use.',
+    'A finding: the new version lacks a channel that a running version can still use.',
     'Keep it in channels.yaml, with its worker or its sender, until that work has ended.',
   ),
   'SUTRA.CHANGE.CALLER_BROKEN': mistake(
-    'A warning: a process is gone, or its inputs or its result do not fit a call from another deployment.',
+    'A finding: a process is gone, or its inputs or its result do not fit a call from another deployment.',
     'Keep the process as it was until nothing calls it, and give the changed one a new id.',
   ),
   'SUTRA.CHANGE.IDENTITY_CHANGED': mistake(
-    'A warning: a correlation, dedup, business or concurrency key has changed, so work may be missed or done twice.',
+    'A finding: a correlation, dedup, business or concurrency key has changed, so work may be missed or done twice.',
     'Keep the key as it was until nothing has the old one.',
   ),
   'SUTRA.CHANGE.SENDER_BROKEN': mistake(
-    'A warning: a message, start, job or schedule that the active version takes may fail with the new one.',
-    'Keep the channel as it was, and add a second one. If no sender is affected, deploy without --strict.',
+    'A finding: a message, start, job or schedule that the active version takes may fail with the new one.',
+    'Keep the channel as it was, and add a second one. If no sender is affected, accept this code.',
   ),
   'SUTRA.CHANGE.SENDERS_UNKNOWN': mistake(
     'Advice: an everyday change, such as a new key or a new input of a called flow. Only an unusual sender would fail.',
-    'Check that you have no such sender. This advice does not stop `deploy --strict`.',
+    'Check that you have no such sender. This advice stops no deployment.',
   ),
   'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
-    "A warning: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
+    "A finding: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
     'Keep the old address working until their work has ended. A migration applies a stricter effect or key-lifetime.',
   ),
   'SUTRA.CHANGE.NOT_COMPARABLE': mistake(
-    'A warning: a contract has changed in a way that the engine cannot judge, such as another pattern.',
-    'Compare the two versions yourself. If the change is safe, deploy without --strict.',
+    'A finding: a contract has changed in a way that the engine cannot judge, such as another pattern.',
+    'Compare the two versions yourself. If the change is safe, accept this code.',
+  ),
+  'SUTRA.CHANGE.WORK_REPEATED': mistake(
+    'A finding of a migration: a call, send or called flow that has run lies ahead of the instance, and may run again.',
+    'Leave the instance on its version. Or accept this code, and move the instance past that step.',
+  ),
+  'SUTRA.CHANGE.UNDO_LOST': mistake(
+    'A finding of a migration: an undo step will not run for work that has finished.',
+    'Leave the instance on its version. Or accept this code, and undo that work by hand if the instance compensates.',
+  ),
+  'SUTRA.CHANGE.DATA_UNFIT': mistake(
+    'A finding of a migration: a later step reads a value that the instance lacks, or has in another form.',
+    'Set the variable first, or let the new model read both forms.',
+  ),
+  'SUTRA.CHANGE.CALL_IN_DOUBT': mistake(
+    'A finding of a migration: an ended call may have had its effect, so the next request will wait for a person.',
+    'Look the call up at its service, and accept this code.',
+  ),
+  'SUTRA.CHANGE.KEY_CHANGED': mistake(
+    'A finding of a migration: a correlation key would be missing, get another value, or be that of another instance.',
+    'Name the variable or key in `--use-current`, or leave the instance on its version.',
+  ),
+  'SUTRA.CHANGE.WAIT_CHANGED': mistake(
+    'A finding of a migration: messages may miss an open wait, or a pending task lacks the new concurrency key.',
+    'Change the senders first, and accept this code. For a task, migrate when it is done.',
   ),
   'SUTRA.PACKAGE.SCHEMA_UNKNOWN': mistake(
     'A channel names a schema folder that the package does not have.',

@@ -49,7 +49,7 @@ import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
 import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
 import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
-import { isDeploymentKnown } from '../engine/store/deployments.ts';
+import { isDeploymentKnown, listLiveDeployments } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { migrations } from '../engine/store/migration-list.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
@@ -581,6 +581,7 @@ function folderWatch(
     pollIntervalMs,
     deployer,
     accepted,
+    hasLiveDeployments: async () => (await listLiveDeployments(database)).length > 0,
     isKnown: (id) => isDeploymentKnown(database, id),
     afterPoll: inactivePackageCheck(database, () => deployments.live(), log),
     log,

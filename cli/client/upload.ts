@@ -1,6 +1,4 @@
 import { basename, resolve } from 'node:path';
-import { InvalidArgumentError, Option } from 'commander';
-import { ACCEPTABLE_CODES, isAcceptable } from '../../base/operate/acceptable.ts';
 import type { PackageFile } from '../../definitions/data/package-file.ts';
 import type { EngineClient } from './engine-client.ts';
 import type { Row } from './row.ts';
@@ -10,18 +8,7 @@ const TIMEOUT_MS = 300_000;
 
 export interface UploadOptions {
   readonly dryRun?: true;
-  readonly strict?: true;
   readonly accept?: readonly string[] | undefined;
-}
-
-export function acceptOption(): Option {
-  return new Option(
-    '--accept <code>',
-    'go on despite the findings with this code; may be repeated',
-  ).argParser((code: string, earlier: readonly string[] | undefined) => {
-    if (isAcceptable(code)) return [...(earlier ?? []), code];
-    throw new InvalidArgumentError(`It must be one of ${ACCEPTABLE_CODES.join(', ')}.`);
-  });
 }
 
 /** Deploys the files of a package folder, and returns the engine's answer. */
@@ -36,7 +23,7 @@ export function upload(
     files: encoded(files),
   };
   // These are query parameters because an engine that does not know one refuses the request, instead of deploying the package.
-  const flags = (['dryRun', 'strict'] as const).filter((name) => options[name]).map((name) => `${name}=true`);
+  const flags = options.dryRun ? ['dryRun=true'] : [];
   if (options.accept !== undefined) flags.push(`accept=${options.accept.join(',')}`);
   const query = flags.length === 0 ? '' : `?${flags.join('&')}`;
   return client.post(`/admin/deployments${query}`, body, TIMEOUT_MS);

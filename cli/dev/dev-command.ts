@@ -3,14 +3,15 @@ import { resolve } from 'node:path';
 import { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { nodeFetch } from '../../base/http/node-fetch.ts';
+import { MEANING_CHANGED, RUNNING_SYSTEM_CODES } from '../../base/operate/acceptable.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { loadSettings, processEnvironment, type LoadedSettings } from '../../config/load.ts';
 import type { Settings } from '../../config/settings.ts';
 import { operatorLimitsOf } from '../../server/api/operator-limits.ts';
 import type { EngineOptions } from '../../server/engine.ts';
 import { Lifecycle, shutdownOnSignals } from '../../server/lifecycle.ts';
+import { acceptOption } from '../client/accept-option.ts';
 import { EngineClient } from '../client/engine-client.ts';
-import { acceptOption } from '../client/upload.ts';
 import type { CliCode } from '../codes.ts';
 import { loadEngine } from '../load-engine.ts';
 import { print } from '../operate/command.ts';
@@ -50,7 +51,7 @@ export function devCommand(): Command {
       '-c, --config <file>',
       'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
     )
-    .addOption(acceptOption())
+    .addOption(acceptOption([MEANING_CHANGED]))
     .action(dev);
 }
 
@@ -78,7 +79,8 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     onHandled: (...handled) => editor.record(...handled),
     lint,
     typesFile: options.types ?? null,
-    upload: { accept: options.accept },
+    // The work of this engine is only a trial, so a conflict with it is printed and stops no save.
+    upload: { accept: [...RUNNING_SYSTEM_CODES, ...(options.accept ?? [])] },
   });
   const incidents = new IncidentWatch(client);
   const polls = [

@@ -130,6 +130,7 @@ export class PackageWatch {
       return [];
     } catch (error) {
       if (!(error instanceof EngineError) || isUnavailable(error)) throw error;
+      if (error.code === 'SUTRA.DEPLOYMENT.NOT_ACCEPTED') print(error.message);
       return findingsOf(error);
     }
   }

@@ -1,6 +1,8 @@
 /** `sutra instance migrate` moves instances to another deployment. A dry run says for each whether that is possible. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
+import { MIGRATION_CODES } from '../../base/operate/acceptable.ts';
+import { acceptOption } from '../client/accept-option.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { changeCommand, openInstances } from './change-commands.ts';
@@ -10,19 +12,20 @@ import { formatPreviews } from './views/migrate-view.ts';
 
 const migrate: ChangeCommand = {
   name: 'instance migrate',
-  description: 'Let running and failed instances go on with another deployment, their tasks included.',
+  description:
+    'Let running and failed instances go on with another deployment, their tasks included. One that may come to harm stays where it is.',
   noun: 'instance',
   idField: 'instanceId',
   done: 'migrated',
   prepare: (client, ids, options) =>
     options['to'] === 'latest' ? withLatest(client, ids, options) : Promise.resolve(options),
   send: (client, id, options) => ask(client, id, options, {}),
-  operation: ({ to, map, useCurrent, strict }) => ({
+  operation: ({ to, map, useCurrent, accept }) => ({
     action: 'migrate',
     deploymentId: to,
     elements: map,
     useCurrent,
-    strict,
+    accept,
   }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
@@ -48,7 +51,7 @@ export function migrateCommand(): Command {
       'let new undo steps and keys read its current value, or accept the new value of a key with this name; may be repeated',
       (name: string, before?: readonly string[]) => [...(before ?? []), name],
     )
-    .option('--strict', 'leave an instance where it is if its migration would get a warning')
+    .addOption(acceptOption(MIGRATION_CODES))
     .option('--reason <text>', 'the reason, which the history records');
 }
 
@@ -98,12 +101,12 @@ function moduleOf(row: Row): string {
 }
 
 function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row): Promise<Row> {
-  const { to, map, useCurrent, strict, reason } = options;
+  const { to, map, useCurrent, accept, reason } = options;
   return client.post(`/admin/instances/${id}/migrate`, {
     deploymentId: to,
     elements: map,
     useCurrent,
-    strict,
+    accept,
     reason,
     ...more,
   });

@@ -3,9 +3,11 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { DEPLOYMENT_CODES } from '../../base/operate/acceptable.ts';
+import { acceptOption } from '../client/accept-option.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
-import { acceptOption, uploadRepair, type UploadOptions } from '../client/upload.ts';
+import { uploadRepair, type UploadOptions } from '../client/upload.ts';
 import { note, operateCommand, runAndShow, type OperateOptions } from './command.ts';
 
 const ID_HELP = 'its id, as an incident or sutra deployment list shows it';
@@ -54,7 +56,7 @@ function repairCommand(): Command {
     .description('Replace the files that a deployment runs. Its instances go on with them, also held ones.')
     .argument('<deployment>', ID_HELP)
     .argument('<folder>', 'the folder with all its files')
-    .addOption(acceptOption())
+    .addOption(acceptOption(DEPLOYMENT_CODES))
     .action((id: string, folder: string, options: OperateOptions & UploadOptions) =>
       runAndShow(
         options,

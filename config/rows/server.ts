@@ -1,5 +1,5 @@
 /** These settings say where the engine listens, and where its database and packages are. */
-import { ACCEPTABLE_CODES, isAcceptable } from '../../base/operate/acceptable.ts';
+import { DEPLOYMENT_CODES } from '../../base/operate/acceptable.ts';
 import { parsedEntries, TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const serverRows = {
@@ -96,11 +96,11 @@ export const serverRows = {
     field: 'deployments.accepted',
     convert: parsedEntries(String),
     kind: 'list',
-    entry: `one of the codes ${ACCEPTABLE_CODES.join(', ')}`,
-    isEntry: isAcceptable,
+    entry: `one of the codes ${DEPLOYMENT_CODES.join(', ')}`,
+    isEntry: (code) => DEPLOYMENT_CODES.includes(code),
     default: null,
     meaning:
-      'The codes of the findings that do not refuse a package of the watched folder, as with `sutra deploy --accept`.',
+      'The codes of the findings that do not refuse a package of the watched folder, as with `sutra deploy --accept`. They hold for every later change too, so remove them once the package is deployed.',
   },
   'sutra.deployments.poll-interval': {
     field: 'deployments.pollIntervalMs',

@@ -7,6 +7,7 @@ import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';
 import type { Deployment, OperationDryRun, ProcessDiagram } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi, useLoad } from '../api/use-api.ts';
+import { useAcceptance } from '../components/acceptance.tsx';
 import { CommandForm, DialogButton } from '../components/action.tsx';
 import { applyTypedFilters, Field, Select } from '../components/fields.tsx';
 import { plural } from '../components/format.ts';
@@ -22,7 +23,8 @@ import { useVersions, versionOption } from './versions.ts';
 const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
   retry:
     'Each failed instance runs its failed elements again. Remove the cause first. Stuck instances are left out; retry those from their incidents.',
-  migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
+  migrate:
+    'Each instance goes on with the other version. One that does not fit it, or may come to harm, stays as it is.',
   rerun: `Each ended instance gets one copy on the active version. Copies are left out unless they are ticked and included. ${RERUN_NOTES.join(' ')}`,
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
@@ -42,7 +44,11 @@ interface FormProps {
 /** Says how many instances match, and then starts the operation and opens its page. */
 export function OperationForm({ action, filter: all, fields = {}, onClose, children }: FormProps) {
   const filter = Object.fromEntries(Object.entries(all).filter(([, value]) => (value ?? '') !== ''));
-  const request = typeof fields === 'string' ? null : { action, filter, onlyApplicable: true, ...fields };
+  const acceptance = useAcceptance(JSON.stringify([filter, fields]));
+  const request =
+    typeof fields === 'string'
+      ? null
+      : { action, filter, onlyApplicable: true, ...fields, ...acceptance.fields };
   const check = action === 'retry' ? undefined : CHECKED_COUNT;
   const { data, error } = useLoad(
     request && JSON.stringify(request),
@@ -85,6 +91,7 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
         </Notice>
       )}
       {data && <OperationCheck dryRun={data} />}
+      {acceptance.choices(data?.check?.reasons)}
     </CommandForm>
   );
 }
@@ -170,7 +177,6 @@ function useMigration(
 ): ActionForm {
   const [chosenId, choose] = useState<string>();
   const [mapping, setMapping] = useState<Readonly<Record<string, string>>>({});
-  const [isStrict, setStrict] = useState(false);
   const versions = useVersions(own)?.filter(
     ({ id, state }) => state !== 'retired' && id !== filter['deploymentId'],
   );
@@ -185,7 +191,7 @@ function useMigration(
   );
   return {
     filter: { ...filter, tenant: own?.tenant, module: own?.module },
-    fields: { deploymentId, elements: Object.fromEntries(mapped), ...(isStrict && { strict: true }) },
+    fields: { deploymentId, elements: Object.fromEntries(mapped) },
     children: (
       <>
         <Select
@@ -203,10 +209,6 @@ function useMigration(
             onChange={(to) => setMapping({ ...mapping, [id]: to })}
           />
         ))}
-        <label class="row">
-          <input type="checkbox" checked={isStrict} onChange={() => setStrict(!isStrict)} />
-          Leave instances that would get a warning
-        </label>
       </>
     ),
   };

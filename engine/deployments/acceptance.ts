@@ -1,6 +1,11 @@
-/** Refuses a change that may be meant, until whoever deploys it says so. */
+/** Refuses a change that may do harm, until whoever deploys it says that it is meant. */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { MEANING_CHANGED } from '../../base/operate/acceptable.ts';
+import {
+  DEPLOYMENT_CODES,
+  howToAccept,
+  MEANING_CHANGED,
+  SECRET_MISSING,
+} from '../../base/operate/acceptable.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { textsInFlows } from '../../definitions/package/compile/flow-texts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -39,22 +44,30 @@ function findingsOf(rewrites: readonly Rewrite[], files: readonly PackageFile[])
   const texts = textsInFlows(files);
   return rewrites
     .filter(({ text }) => text === undefined || texts.has(text))
-    .map(({ message, place }): Finding => ({ code: MEANING_CHANGED, severity: 'error', message, place }))
+    .map(({ message, place }): Finding => ({ code: MEANING_CHANGED, severity: 'warning', message, place }))
     .sort(
       ({ place: one }, { place: other }) =>
         (one.file ?? '').localeCompare(other.file ?? '') || (one.line ?? 0) - (other.line ?? 0),
     );
 }
 
-/** Returns the findings as warnings. @throws EngineError SUTRA.DEPLOYMENT.NOT_ACCEPTED unless all their codes are accepted */
-export function requireAccepted(found: readonly Finding[], accepted: readonly string[]): readonly Finding[] {
-  const findings = found.filter(({ code }) => !accepted.includes(code));
-  if (findings.length === 0) return found.map((finding) => ({ ...finding, severity: 'warning' }));
+/** @throws EngineError SUTRA.DEPLOYMENT.NOT_ACCEPTED if a warning has a code that must be accepted, and is not */
+export function requireAccepted(
+  { isOriginalFormat }: PackageModel,
+  warnings: readonly Finding[],
+  accepted: readonly string[],
+): void {
+  const findings = warnings
+    .filter(({ code }) => DEPLOYMENT_CODES.includes(code) && !accepted.includes(code))
+    // In the original format, a channel that cannot connect stops only itself.
+    .filter(({ code }) => code !== SECRET_MISSING || isOriginalFormat !== true)
+    .map(({ code, message, place }): Finding => ({ code, severity: 'error', message, place }));
+  if (findings.length === 0) return;
   const codes = [...new Set(findings.map(({ code }) => code))];
   const places = findings.length === 1 ? 'one place' : `${findings.length} places`;
   throw new EngineError(
     'SUTRA.DEPLOYMENT.NOT_ACCEPTED',
-    `The package may behave differently from the running version in ${places}. Check the findings, then repeat the command with --accept ${codes.join(' --accept ')}. For a watched folder, set sutra.deployments.accept.`,
+    `The package may harm the running system in ${places}. Check the findings, and ${howToAccept(codes)}. For a watched folder, set sutra.deployments.accept.`,
     { attributes: { findings, codes } },
   );
 }

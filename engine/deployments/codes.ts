@@ -54,16 +54,16 @@ export const deploymentCodes = {
   'SUTRA.DEPLOYMENT.UNSAFE': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning:
-      'A strict deployment conflicts with a running version, or the replica lacks one of its secrets or variables.',
-    remedy: 'Nothing was deployed. Follow the remedy of each finding, or deploy without --strict.',
+    meaning: 'No longer used: a strict deployment conflicted with a running version.',
+    remedy: 'See `SUTRA.DEPLOYMENT.NOT_ACCEPTED`.',
   },
   'SUTRA.DEPLOYMENT.NOT_ACCEPTED': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'The package makes a change that may be meant, and the deployment does not accept its code.',
+    meaning:
+      'The package may harm running work or senders, or lacks a secret, and the deployment does not accept that code.',
     remedy:
-      'Nothing was changed. Check each finding, then repeat the command with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
+      'Nothing was changed. Follow the remedy of each finding. If the change is intended, repeat the command with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
   },
   'SUTRA.DEPLOYMENT.MEANING_CHANGED': {
     httpStatus: 409,
@@ -75,8 +75,8 @@ export const deploymentCodes = {
   'SUTRA.DEPLOYMENT.SECRET_MISSING': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'A warning: the replica cannot read a secret that a channel needs.',
-    remedy: 'Set it on every replica.',
+    meaning: 'A finding: the replica cannot read a secret that a channel needs.',
+    remedy: 'Set it on every replica. To deploy before that, accept this code.',
   },
   'SUTRA.DEPLOYMENT.BIND_CONFLICT': {
     httpStatus: 409,

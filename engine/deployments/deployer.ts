@@ -5,11 +5,11 @@
  * Y2 The same bytes have the same id, so deploying them again changes only which deployment is active. They find the files that
  * their deployment runs, and no check that is newer than they are refuses them.
  * Y3 At most one deployment of a module is active, and the others drain.
+ * Y4 A package that may harm the running system becomes active only if that is accepted. This holds for a rollback too.
  */
 import { asError } from '../../base/as-error.ts';
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { stopsStrictDeployment } from '../../base/operate/change-report.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import { asAdvice } from '../../definitions/advice.ts';
@@ -52,6 +52,7 @@ import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
 import { applyServices, foreseeServices, planServices } from './service-policies.ts';
 import { startTriggersOf } from './start-points.ts';
+import { noteEarlierTimers } from './timers/kept-timers.ts';
 
 /** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
@@ -82,10 +83,10 @@ export interface Deployed {
 export interface DeployOptions {
   /** The package is checked and reported on, and nothing is changed. */
   readonly isDryRun?: boolean;
-  /** A warning about the running system refuses the package. */
-  readonly isStrict?: boolean;
   /** Findings with these codes do not refuse the package. */
   readonly accepted?: readonly string[];
+  /** The start timers of these processes begin anew, even if they are unchanged. */
+  readonly restartedIds?: readonly string[];
 }
 
 export class Deployer {
@@ -104,18 +105,19 @@ export class Deployer {
     folderName: string | null,
     succession: Succession | null = null,
     scope: Scope = null,
-    { isDryRun = false, isStrict = false, accepted = [] }: DeployOptions = {},
+    { isDryRun = false, accepted = [], restartedIds = [] }: DeployOptions = {},
   ): Promise<Deployed> {
     const { database, registry } = this.#options;
     const parts = registry.heap.newParts(false);
     const { model, warnings } = await this.#check(files, folderName, parts, scope);
-    if (isStrict) refuseRisks(warnings);
     const isKnown = await isDeploymentKnown(database, model.deploymentId);
-    if (!isKnown) warnings.push(...requireAccepted(await changedMeanings(database, model), accepted));
+    if (!isKnown) warnings.push(...(await changedMeanings(database, model)));
+    if (!this.#isActive(model)) requireAccepted(model, warnings, accepted);
     const services = await planServices(database, registry, model);
     if (isDryRun) return this.#dryRun(model, [...warnings, ...foreseeServices(services)], !isKnown);
     const storeTables = await prepareStores(database, this.#options.access, model);
-    const triggersAt = startTriggersOf(model);
+    await noteEarlierTimers(database, (id) => registry.model(id), model, succession?.supersededIds ?? []);
+    const triggersAt = startTriggersOf(model, restartedIds);
     const stored = {
       ...model.identity,
       id: model.deploymentId,
@@ -202,7 +204,7 @@ export class Deployer {
   async #dryRun(model: PackageModel, warnings: Finding[], isNew: boolean): Promise<Deployed> {
     const { database, registry, access } = this.#options;
     storeSetups(access, model);
-    if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
+    if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs(), []);
     await checkContracts(database, model, await activeBeside(registry, model));
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
@@ -393,17 +395,5 @@ export function invalid(findings: readonly Finding[], warnings: readonly Finding
       attributes: { findings: errors, ...(warnings.length > 0 && { warnings }) },
       ...(first === undefined ? {} : { place: first.place }),
     },
-  );
-}
-
-/** @throws EngineError SUTRA.DEPLOYMENT.UNSAFE */
-function refuseRisks(warnings: readonly Finding[]): void {
-  const findings = warnings.filter(stopsStrictDeployment);
-  if (findings.length === 0) return;
-  const count = findings.length === 1 ? 'a warning' : `${findings.length} warnings`;
-  throw new EngineError(
-    'SUTRA.DEPLOYMENT.UNSAFE',
-    `The deployment is strict, and has ${count} about the running system.`,
-    { attributes: { findings } },
   );
 }

@@ -10,11 +10,13 @@
  * F5 While a replica of the previous release forbids a new package, the poll ends without an error, because a rolling upgrade
  * needs this replica to start.
  * F6 A package of a removed tenant is skipped until its files change, or until the next start.
+ * F7 The versions that a new installation finds at its start may conflict with each other, because none has had work or senders.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError, isError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { CONFLICT_CODES } from '../../base/operate/acceptable.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
@@ -32,6 +34,7 @@ export interface FolderWatchOptions {
   readonly deployer: Deployer;
   /** The codes of `sutra.deployments.accept`. */
   readonly accepted: readonly string[];
+  readonly hasLiveDeployments: () => Promise<boolean>;
   /** Was a deployment of this id ever stored, in whatever state? */
   readonly isKnown: (deploymentId: string) => Promise<boolean>;
   /** Gets the name of each deployment's folder, by its id, after each poll that has left no package waiting. */
@@ -104,8 +107,10 @@ export class FolderWatch implements Service {
       if (isStable && seen.handled !== signature) due.push(name);
     }
     for (const name of this.#seen.keys()) if (!names.includes(name)) this.#seen.delete(name);
+    const isNewInstallation = isFirst && !(await this.#options.hasLiveDeployments());
+    const accepted = [...this.#options.accepted, ...(isNewInstallation ? CONFLICT_CODES : [])];
     // Older versions go first, so that the newest is deployed last and stays active.
-    for (const name of due.sort(compareVersions)) if (!(await this.#handle(name))) return;
+    for (const name of due.sort(compareVersions)) if (!(await this.#handle(name, accepted))) return;
     const packages = [...this.#seen].flatMap(([name, { deploymentId: id }]) =>
       id === null ? [] : [[id, name] as const],
     );
@@ -113,11 +118,11 @@ export class FolderWatch implements Service {
   }
 
   /** Returns false if the package is postponed (F5). */
-  async #handle(name: string): Promise<boolean> {
+  async #handle(name: string, accepted: readonly string[]): Promise<boolean> {
     const seen = this.#seen.get(name);
     if (seen === undefined) return true;
     try {
-      await this.#deploy(name, seen);
+      await this.#deploy(name, seen, accepted);
       seen.isFirstSight = false;
     } catch (error) {
       const refusal = error instanceof EngineError ? error : null;
@@ -151,8 +156,8 @@ export class FolderWatch implements Service {
     else log.error('deployment-refused', { ...fields, findings: refusal?.attributes['findings'] });
   }
 
-  async #deploy(name: string, seen: SeenPackage): Promise<void> {
-    const { dir, isKnown, deployer, accepted, log } = this.#options;
+  async #deploy(name: string, seen: SeenPackage, accepted: readonly string[]): Promise<void> {
+    const { dir, isKnown, deployer, log } = this.#options;
     const files = await readPackageFolder(join(dir, name));
     const folderName = folderNameOf(join(dir, name));
     for (const id of possibleIdsOf(files, folderName)) {

@@ -93,11 +93,17 @@ export async function runningConflicts(
   return conflictFindings(found);
 }
 
-/** Each activation arms the start timers anew, and a past date fires at once. */
+/** A timer is known by its process, so a past date that has moved to another one fires again. */
 function repeatedTimers(before: PackageModel, after: PackageModel): readonly Conflict[] {
-  const fired = new Set(pastStartDatesOf(before, databaseNowMs()).map(({ dueAtMs }) => dueAtMs));
-  return pastStartDatesOf(after, databaseNowMs())
-    .filter(({ dueAtMs }) => fired.has(dueAtMs))
+  const old = pastStartDatesOf(before, databaseNowMs());
+  const now = pastStartDatesOf(after, databaseNowMs());
+  const onlyIn = (own: typeof old, other: typeof old): typeof old =>
+    own.filter(
+      (date) => !other.some((each) => each.processId === date.processId && each.dueAtMs === date.dueAtMs),
+    );
+  const gone = new Set(onlyIn(old, now).map(({ dueAtMs }) => dueAtMs));
+  return onlyIn(now, old)
+    .filter(({ dueAtMs }) => gone.has(dueAtMs))
     .map(({ processId, place }) => ({ kind: 'timer', name: processId, processId, mismatches: [], place }));
 }
 

@@ -16,18 +16,22 @@ import {
 } from '../../definitions/model/time/timer-times.ts';
 import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
-import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
+import type { ArmedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
-import { firstTimes, startSchedule } from './timers/start-timer-times.ts';
+import { armTimers } from './timers/kept-timers.ts';
+import { startSchedule } from './timers/start-timer-times.ts';
 
-/** Returns the start triggers that the store arms when the package becomes active. */
-export function startTriggersOf(model: PackageModel): StartTriggersAt {
-  const { deploymentId } = model;
-  return (nowMs) => ({
-    timers: pointsOf(model, 'timer').flatMap(({ processId, point, event }) => {
-      const times = firstTimes(event.timer, nowMs);
-      return times === null ? [] : [{ ...keyOf(processId, point), deploymentId, ...times }];
-    }),
+/**
+ * Returns the start triggers that the store arms when the package becomes active.
+ * @param restartedIds the timers of these processes begin anew, even if they are unchanged
+ */
+export function startTriggersOf(model: PackageModel, restartedIds: readonly string[] = []): StartTriggersAt {
+  return (nowMs, earlier) => ({
+    ...armTimers(
+      model,
+      nowMs,
+      earlier.filter(({ processId }) => !restartedIds.includes(processId)),
+    ),
     signals: pointsOf(model, 'signal').map(({ processId, point, event }) => ({
       ...keyOf(processId, point),
       name: event.name,
@@ -48,10 +52,10 @@ export function pastStartDatesOf(
 }
 
 /** The schedule of a start timer of the package, if it is a calendar cycle. */
-export function startScheduleOf(model: PackageModel, row: LockedStartTimer): Schedule | null {
+export function startScheduleOf(model: PackageModel, row: ArmedStartTimer): Schedule | null {
   const node = model.processes.get(row.processId)?.nodes.get(row.startEventId);
   const event = node !== undefined && 'triggers' in node ? node.triggers[row.trigger] : undefined;
-  return event?.kind === 'timer' ? startSchedule(event.timer, row.activatedAtMs) : null;
+  return event?.kind === 'timer' ? startSchedule(event.timer, row.begunAtMs) : null;
 }
 
 function keyOf(

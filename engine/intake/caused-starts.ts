@@ -102,11 +102,11 @@ function causeIdOf(settles: Settlement, { stimulus }: StartTarget): string | nul
   }
 }
 
-/** A time that had passed at the deployment fires with each deployment, so there the deployment is the cause. */
+/** A time that had passed when its timer began fires because of that deployment, which is then the cause. */
 function timerCauseId(timer: StartTimerSettlement): string {
-  const { tenant, module, deploymentId, processId, startEventId, trigger, dueAtMs, activatedAtMs } = timer;
+  const { tenant, module, deploymentId, processId, startEventId, trigger, dueAtMs, begunAtMs } = timer;
   const time = [tenant, module, processId, startEventId, trigger, dueAtMs];
-  return dueAtMs > activatedAtMs
+  return dueAtMs > begunAtMs
     ? derivedId(dueAtMs, time)
-    : derivedId(activatedAtMs, [...time, deploymentId, activatedAtMs]);
+    : derivedId(begunAtMs, [...time, deploymentId, begunAtMs]);
 }

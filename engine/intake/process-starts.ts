@@ -209,8 +209,8 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
 
   async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn | SkippedStart> {
     const target = startTarget(timer, startOf(timer.startEventId, { trigger: timer.trigger }));
-    // A date that had passed at the deployment fires with each deployment, so its key must not stop it.
-    const dedup = timer.dueAtMs > timer.activatedAtMs ? startTimeKey(timer, timer.dueAtMs) : null;
+    // A past date fires again if Camunda's API restarts its timer, so its key must not stop it.
+    const dedup = timer.dueAtMs > timer.begunAtMs ? startTimeKey(timer, timer.dueAtMs) : null;
     const answer = await this.#submit({ ...turnFor(target, { kind: 'startTimer', ...timer }), dedup });
     if (answer.kind !== 'refused' || !isStillRunning(answer.error)) return settledTurn(answer);
     const runningInstanceId = String(answer.error.attributes['instanceId']);

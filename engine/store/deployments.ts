@@ -13,11 +13,17 @@ import { NEWEST_FORMAT } from './driver/session-settings.ts';
 import { followActivation, HAS_NOTICE } from './notices.ts';
 import type { StoreTable } from './tables/table-records.ts';
 import {
+  moveKnownTimers,
+  readEarlierTimers,
+  type EarlierTimer,
+  type KnownTimer,
+} from './triggers/known-timers.ts';
+import {
   disarmModule,
   insertSignalStarts,
   insertStartTimers,
+  type ArmedStartTimer,
   type SignalStartRow,
-  type StartTimerRow,
 } from './triggers/start-timers.ts';
 
 export interface DeploymentFile {
@@ -54,12 +60,14 @@ export interface LiveDeploymentRow {
 
 /** A deployment starts instances by itself on these timers and signals. */
 export interface StartTriggers {
-  readonly timers: readonly StartTimerRow[];
+  readonly timers: readonly ArmedStartTimer[];
+  /** All timers that the module has had, with those of this deployment. */
+  readonly known?: readonly KnownTimer[];
   readonly signals: readonly SignalStartRow[];
 }
 
 /** Computes the triggers of a deployment that becomes active at database time `nowMs`. An error rolls the activation back. */
-export type StartTriggersAt = (nowMs: number) => StartTriggers;
+export type StartTriggersAt = (nowMs: number, earlier: readonly EarlierTimer[]) => StartTriggers;
 
 /** Guards a deployment that was built from the tenant's active deployments, so that it cannot undo a concurrent change to them. */
 export interface Succession {
@@ -259,7 +267,10 @@ async function activate(
   if (!activated.hasChanged) return;
   await disarmModule(connection, id);
   await followActivation(connection, id);
-  const { timers, signals } = triggersAt(activated.nowMs);
+  const supersededIds = succession?.supersededIds ?? [];
+  const earlier = await readEarlierTimers(connection, id, supersededIds);
+  const { timers, signals, known = [] } = triggersAt(activated.nowMs, earlier);
+  if (known.length + earlier.length > 0) await moveKnownTimers(connection, id, supersededIds, known);
   await insertStartTimers(connection, timers);
   await insertSignalStarts(connection, id, signals);
 }

@@ -100,6 +100,7 @@ import * as taskLocks from './migrations/0097-task-locks.ts';
 import * as shownSecrets from './migrations/0098-shown-secrets.ts';
 import * as checkedFiles from './migrations/0099-checked-files.ts';
 import * as packagePolicies from './migrations/0100-package-policies.ts';
+import * as keptTimers from './migrations/0101-kept-timers.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -225,4 +226,5 @@ export const migrations: readonly Migration[] = [
   shownSecrets,
   checkedFiles,
   packagePolicies,
+  keptTimers,
 ];

@@ -79,7 +79,7 @@ export function startLetter(
     start: { deploymentId, processId, startEventId, trigger },
     // The replay records this time as run.
     headers:
-      settles.kind === 'startTimer' && settles.dueAtMs > settles.activatedAtMs
+      settles.kind === 'startTimer' && settles.dueAtMs > settles.begunAtMs
         ? { 'scheduled-at': new Date(wholeMs(settles.dueAtMs)).toISOString() }
         : {},
     contentType: null,

@@ -5,6 +5,7 @@
  * Messages come in through the real HTTP intake and inbound path, and are refused as in production. Deliveries leave through the
  * relay's own passes and the real sink, which calls the given `fetch`.
  */
+import { RUNNING_SYSTEM_CODES } from '../../base/operate/acceptable.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import { secretSource } from '../../config/secrets.ts';
 import type { Settings } from '../../config/settings.ts';
@@ -110,6 +111,8 @@ export class ScenarioEngine {
 
   /** @throws EngineError SUTRA.DEPLOYMENT.INVALID and the other refusals of a deployment. */
   async deploy(files: readonly PackageFile[], folderName: string): Promise<void> {
-    await this.parts.services.deployments.deploy(files, folderName, null, null);
+    await this.parts.services.deployments.deploy(files, folderName, null, null, {
+      accepted: RUNNING_SYSTEM_CODES,
+    });
   }
 }

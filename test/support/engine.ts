@@ -6,6 +6,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { startEngine, type RunningEngine } from '../../server/engine.ts';
 import type { RegisteredFunction } from '../../server/registered-function.ts';
+import { DEPLOY_ANYWAY } from './accept.ts';
 import { eventually } from './eventually.ts';
 
 /** A locked task, as protocol §3 describes it. */
@@ -147,9 +148,9 @@ export class TestEngine {
     return this.call('GET', path);
   }
 
-  /** `files` by path. Answers the deployment's id. */
+  /** `files` by path. Answers the deployment's id. Any conflict with a running version is accepted. */
   async deploy(files: Readonly<Record<string, string>>): Promise<string> {
-    const answer = await this.post('/admin/deployments', {
+    const answer = await this.post(DEPLOY_ANYWAY, {
       files: Object.entries(files).map(([path, text]) => ({ path, text })),
     });
     assert.ok(answer.status === 200 || answer.status === 201, JSON.stringify(answer.body, null, 1));

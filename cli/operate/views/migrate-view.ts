@@ -62,7 +62,7 @@ function linesOf(verb: string, result: ChangeResult): readonly Line[] {
     id,
     result: outcome,
     element: shown(reason, 'elementId'),
-    what: shown(reason, 'message'),
+    what: [stringField(reason, 'code'), shown(reason, 'message')].filter(Boolean).join(' '),
   }));
 }
 

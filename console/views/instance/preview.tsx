@@ -1,10 +1,11 @@
 /** This form changes an instance. It first shows the result of a dry run, which the user then confirms. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { post } from '../../api/client.ts';
+import { ApiError, post } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { CommandResult, Preview } from '../../api/responses.ts';
 import { useLoad } from '../../api/use-api.ts';
+import { useAcceptance } from '../../components/acceptance.tsx';
 import { CommandForm } from '../../components/action.tsx';
 import { Field, type FormValues } from '../../components/fields.tsx';
 import { Facts, Notice } from '../../components/layout.tsx';
@@ -27,13 +28,14 @@ interface PreviewedProps {
 const TYPING_PAUSE_MS = 250;
 
 export function PreviewedCommand({ url, body, nameOf, children, ...form }: PreviewedProps) {
-  const key = typeof body === 'string' ? null : JSON.stringify(body);
+  const acceptance = useAcceptance(JSON.stringify(body));
+  const fields = typeof body === 'string' ? {} : { ...body, ...acceptance.fields };
+  const key = typeof body === 'string' ? null : JSON.stringify(fields);
   const [settledKey, settle] = useState(key);
   useEffect(() => {
     const timer = setTimeout(() => settle(key), TYPING_PAUSE_MS);
     return () => clearTimeout(timer);
   }, [key]);
-  const fields = typeof body === 'string' ? {} : body;
   const preview = useLoad(
     key === settledKey ? key : null,
     () => post<Preview>(url, { ...fields, dryRun: true }),
@@ -54,6 +56,7 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
           <Loaded of={preview}>{(data) => <Outcome {...data} nameOf={nameOf} />}</Loaded>
         )}
       </section>
+      {acceptance.choices(preview.error instanceof ApiError && preview.error.attributes['reasons'])}
       <Field label="Reason" name="reason" hint="Optional. It is recorded in the history." />
     </CommandForm>
   );

@@ -155,7 +155,7 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     ...ofIdentity,
     subject: 'Process',
     harm: (versions) =>
-      `its start timer has a past date that ${versions} had too, so this deployment starts it again`,
+      `its start timer has a past date that another process of ${versions} had, so that work may start again`,
     remedy: () => 'Remove the timer, or give it a future date',
   },
   sender: {
@@ -290,10 +290,12 @@ export function conflictFindings(conflicts: readonly VersionConflict[]): readonl
   const marked = markAdvice(groupConflicts(distinct).flatMap(findingOf));
   const rankOf = (finding: Finding): number => Number(finding.code === ADVICE);
   const findings = marked.toSorted((one, other) => rankOf(one) - rankOf(other));
-  const next = findings[MAX_FINDINGS];
-  if (next === undefined) return findings;
+  if (findings.length <= MAX_FINDINGS) return findings;
   const message = `Only ${MAX_FINDINGS} of ${findings.length} conflicts with running versions are listed.`;
-  return [...findings.slice(0, MAX_FINDINGS), { ...next, message, place: {} }];
+  // Each code is accepted separately, so none may be left out.
+  const codes = new Set(findings.slice(MAX_FINDINGS).map(({ code }) => code));
+  const rest = [...codes].flatMap((code) => findings.find((finding) => finding.code === code) ?? []);
+  return [...findings.slice(0, MAX_FINDINGS), ...rest.map((finding) => ({ ...finding, message, place: {} }))];
 }
 
 function findingOf(group: readonly VersionConflict[]): readonly Finding[] {

@@ -15,7 +15,7 @@ import { startScheduleOf } from '../../deployments/start-points.ts';
 import { isStillRunning } from '../../deployments/timer-starts.ts';
 import { timesAfter } from '../../deployments/timers/start-timer-times.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
-import type { LockedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
+import type { ArmedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
 import { isPermanentRefusal, startLetter } from '../../turns/dead-letter.ts';
 import type { Settlement, SignalSettlement, StartTimerSettlement } from '../../turns/turn.ts';
 
@@ -24,7 +24,7 @@ export type TriggerSettlement = SignalSettlement | StartTimerSettlement;
 export interface LockedTriggers {
   /** The keys are made by `triggerText`. */
   readonly signals: ReadonlyMap<string, unknown>;
-  readonly startTimers: ReadonlyMap<string, LockedStartTimer>;
+  readonly startTimers: ReadonlyMap<string, ArmedStartTimer>;
 }
 
 export function isTrigger(settles: Settlement): settles is TriggerSettlement {
@@ -49,7 +49,7 @@ export function holdsTrigger(settles: TriggerSettlement, locked: LockedTriggers)
   if (settles.kind === 'signal') return locked.signals.has(text);
   // Another replica may have fired the time that was read, and the next one may be due already.
   const row = locked.startTimers.get(text);
-  return row?.dueAtMs === settles.dueAtMs && row.activatedAtMs === settles.activatedAtMs;
+  return row?.dueAtMs === settles.dueAtMs && row.begunAtMs === settles.begunAtMs;
 }
 
 /** The rows that the commit settles. */

@@ -9,10 +9,11 @@
  * M5 Called processes of the same deployment are migrated too. Those of other deployments stay as they are.
  * M6 A failed instance keeps its failure until it is retried. Any other instance continues at once, and its joins and conditions
  *    are evaluated by the new model.
- * M7 Data that may not suit the new model gets a warning. A strict migration is refused instead.
+ * M7 Foreseen harm refuses the migration, unless its code is accepted. It is then a warning.
  * M8 A change that does not apply to the instance gets a note, which refuses nothing (notes/).
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { MIGRATION_CODES, type MigrationCode } from '../../../base/operate/acceptable.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { noteHeedingCall } from '../calls/overtaken-calls.ts';
@@ -58,7 +59,7 @@ export function migrate(
   step: Step,
   stimulus: Extract<Stimulus, { readonly kind: 'migrate' }>,
 ): AdvanceResult {
-  const { deploymentId, elements, useCurrent = [], isStrict = false } = stimulus;
+  const { deploymentId, elements, useCurrent = [], accepted = [] } = stimulus;
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.requireParts();
@@ -92,23 +93,24 @@ export function migrate(
   checkVariables(step, next, reasons);
   checkRedirections(step, next, reasons);
   const outdated = outdatedRequests(step, next);
-  const warnings = [
-    ...undoData.warnings,
-    ...newlyUndoneWork(step, pairs),
-    ...lostUndoSteps(step, next, pairs),
-    ...newlyUnfitFields(step, next),
-    ...outdated,
-    ...carryEarlierDoubts(step, next, pairs),
-  ];
+  const lostUndo = [...newlyUndoneWork(step, pairs), ...lostUndoSteps(step, next, pairs)];
+  const unfitData = [...undoData.warnings, ...newlyUnfitFields(step, next)];
+  const doubts = carryEarlierDoubts(step, next, pairs);
   const places = keyPlaces(step, next, pairs, events.withdrawnIds);
   const ofKeys = new KeyMigration(step, next, pairs, useCurrent).carry(places);
   // New events may inherit the keys, so they are armed afterwards.
   rearm(next, events, reasons);
   const processes = pairs.all.map((pair) => new Progress(step, next, pairs, pair));
-  warnings.unshift(...repeatedWork(step, next, processes));
-  warnings.push(...distinct([...ofKeys, ...changedWaits(step, next), ...skippedKeys(next, processes)]));
-  if (isStrict) reasons.addWarnings(warnings.filter((each) => !outdated.includes(each)));
-  emitWarnings(next, warnings);
+  const harms: Record<MigrationCode, readonly MigrationWarning[]> = {
+    'SUTRA.CHANGE.WORK_REPEATED': repeatedWork(step, next, processes),
+    'SUTRA.CHANGE.UNDO_LOST': lostUndo,
+    'SUTRA.CHANGE.DATA_UNFIT': unfitData,
+    'SUTRA.CHANGE.CALL_IN_DOUBT': doubts,
+    'SUTRA.CHANGE.KEY_CHANGED': distinct([...ofKeys, ...skippedKeys(next, processes)]),
+    'SUTRA.CHANGE.WAIT_CHANGED': distinct(changedWaits(step, next)),
+  };
+  for (const code of MIGRATION_CODES) if (!accepted.includes(code)) reasons.addWarnings(code, harms[code]);
+  emitWarnings(next, [...Object.values(harms).flat(), ...outdated]);
   emitNotes(step, next, processes);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }

@@ -6,7 +6,7 @@ import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { MigrationReasons, MigrationWarning } from './reasons.ts';
 
-/** An old form does not count for a strict migration, because only a migrated instance can compute the new one. @throws NeedsRequests */
+/** An old form refuses no migration, because only a migrated instance can compute the new one. @throws NeedsRequests */
 export function outdatedRequests(before: Step, after: Step): readonly MigrationWarning[] {
   const warnings = new Map<string, MigrationWarning>();
   for (const wait of after.waits.values()) {

@@ -1,11 +1,12 @@
 /** Collects every obstacle to a migration, so that an operator can remove them all at once. */
+import { howToAccept, type MigrationCode } from '../../../base/operate/acceptable.ts';
 import type { RefusalReason } from '../state/effect.ts';
 import type { Graph } from '../state/graph.ts';
 
 /** A refused migration lists at most this many reasons. It is a guess: more than anyone reads, yet cheap to store and send. */
 export const MAX_REASONS = 100;
 
-/** A warning refuses only a strict migration. Its message has names from the models, and no data. */
+/** A warning refuses the migration, unless its code is accepted. Its message has names from the models, and no data. */
 export interface MigrationWarning {
   readonly processId: string;
   readonly elementId: string;
@@ -28,16 +29,18 @@ export class MigrationReasons {
     return this.#reasons.length === 0;
   }
 
-  /** The message of the first reason, followed by the number of other reasons. */
+  /** The message of the first reason, the number of other reasons, and the codes to accept if no other obstacle remains. */
   get summary(): string {
     const [first] = this.#reasons;
     const others = this.#reasons.length - 1;
-    return `${first?.message ?? ''}${others > 0 ? `, and ${others} more reasons` : ''}`;
+    const text = `${first?.message ?? ''}${others > 0 ? `, and ${others} more reasons` : ''}`;
+    if (this.#reasons.some(({ code }) => code === undefined)) return text;
+    return `${text}; ${howToAccept([...new Set(this.#reasons.flatMap(({ code }) => code ?? []))])}`;
   }
 
-  /** Turns warnings into reasons, as a strict migration does. */
-  addWarnings(warnings: readonly MigrationWarning[]): void {
-    for (const { elementId, message } of warnings) this.add(elementId, null, message);
+  addWarnings(code: MigrationCode, warnings: readonly MigrationWarning[]): void {
+    for (const { elementId, message } of warnings)
+      this.#reasons.push({ elementId, tokenId: null, message, code });
   }
 
   /** Adds a reason to refuse the migration. `elementId` is from the old model, or null if no single element is concerned. */

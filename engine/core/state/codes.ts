@@ -495,7 +495,7 @@ export const coreCodes = {
     meaning:
       'The instance cannot go on with the model of the other deployment as it is: `reasons` lists the obstacles for each element.',
     remedy:
-      'Nothing was changed. Map the elements that have other ids, move the tokens that have no place there, or correct the new model.',
+      'Nothing was changed. Map the elements that have other ids, move the tokens that have no place there, or correct the new model. A reason with a `code` can be taken with `--accept`.',
   },
   'SUTRA.CORE.SIGNAL_UNHEARD': {
     httpStatus: 409,

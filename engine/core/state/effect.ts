@@ -286,6 +286,8 @@ export interface RefusalReason {
   readonly elementId: string | null;
   readonly tokenId: number | null;
   readonly message: string;
+  /** A migration that accepts this code does not have the obstacle. */
+  readonly code?: string;
 }
 
 /** One record of a data store of the instance's tenant. */

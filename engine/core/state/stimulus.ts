@@ -175,8 +175,8 @@ export type Stimulus =
       readonly elements: Readonly<Record<string, string>>;
       /** Undo steps take what was not kept of these variables from their current values (migration/undo-data.ts). */
       readonly useCurrent?: readonly string[] | undefined;
-      /** A warning refuses the migration. */
-      readonly isStrict?: boolean | undefined;
+      /** Findings with these codes do not refuse the migration. */
+      readonly accepted?: readonly string[] | undefined;
     }
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }

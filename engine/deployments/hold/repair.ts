@@ -4,7 +4,7 @@
  * P1 A repair changes nothing unless the files compile and pass the checks of a deployment.
  * P2 It never shows a variable that the deployment hides.
  * P3 It changes nothing that was settled when the deployment was activated or its instances were stored.
- * P4 It undoes nothing that an upgrade has rewritten, unless that is accepted.
+ * P4 It undoes nothing that an upgrade has rewritten, and breaks no contract or key of the present files, unless that is accepted.
  */
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
@@ -13,6 +13,7 @@ import type { PackageAccess } from '../../../config/package-access.ts';
 import type { PackageFile, PackageModel } from '../../../definitions/model/package-model.ts';
 import { deployedFiles } from '../../../definitions/package/identity.ts';
 import { packageSteps, type PackageDraft } from '../../../definitions/package/package.ts';
+import { changeFindings } from '../../../definitions/package/report/changes.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { Scope } from '../../ports/scope.ts';
 import { readDeploymentFiles } from '../../store/deployments.ts';
@@ -81,7 +82,12 @@ export async function repairDeployment(
     (target.state === 'active' ? await startChange(database, present.model, model) : null);
   if (reason !== null) throw refusal(deploymentId, reason);
   await deployer.checkRunnable(model, scope, target.state !== 'retired');
-  const undone = requireAccepted(undoneRewrites(target.rewrites ?? [], present.files, model.files), accepted);
+  const risks = [
+    ...missingSecrets(model, access),
+    ...(present.model === null || target.state === 'retired' ? [] : changeFindings(present.model, model)),
+    ...undoneRewrites(target.rewrites ?? [], present.files, model.files),
+  ];
+  requireAccepted(model, risks, accepted);
   const stored = {
     ...model.identity,
     id: deploymentId,
@@ -107,7 +113,7 @@ export async function repairDeployment(
     deploymentId,
     revision,
     heldCount: count,
-    warnings: [...missingSecrets(model, access), ...warnings, ...undone],
+    warnings: [...warnings, ...risks],
   };
 }
 
@@ -195,13 +201,13 @@ async function startChange(
   model: PackageModel,
 ): Promise<string | null> {
   const nowMs = databaseNowMs();
-  const starts = startTriggersOf(model)(nowMs);
+  const starts = startTriggersOf(model)(nowMs, []);
   const isSame =
     present === null
       ? (await readStartTimers(database, model.deploymentId)).every(({ processId, elementId }) =>
           model.processes.get(processId)?.nodes.has(elementId),
         )
-      : JSON.stringify(startTriggersOf(present)(nowMs)) === JSON.stringify(starts);
+      : JSON.stringify(startTriggersOf(present)(nowMs, [])) === JSON.stringify(starts);
   return isSame
     ? null
     : 'the files change a timer or a signal that starts instances; deploy a new version for that';

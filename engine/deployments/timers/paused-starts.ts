@@ -6,12 +6,14 @@ import type { TimerDefinition } from '../../../definitions/model/timer-definitio
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { LOCK_MODULE } from '../../store/deployments.ts';
 import type { Database } from '../../store/driver/database.ts';
+import { placeOf } from '../../store/triggers/known-timers.ts';
 import { findTimerLetters, wholeMs, type PastTime } from '../../store/triggers/past-times.ts';
 import {
   endStartPause,
   pauseStarts,
   readActivation,
   readStartPauses,
+  type Activation,
   type Pause,
 } from '../../store/triggers/start-pauses.ts';
 import {
@@ -56,12 +58,11 @@ export async function resumeProcess(
   const { deploymentId, processId } = process;
   const { timers, pause, wasPaused } = await database.transaction(async (transaction) => {
     await transaction.run(LOCK_MODULE, [deploymentId]);
-    const activatedAtMs = await activationOf(transaction, process);
-    const timers = timersOf(model, process, activatedAtMs);
+    const timers = timersOf(model, process, await activationOf(transaction, process));
     const ended = await endStartPause(transaction, process);
-    const rows = timers.flatMap(({ key, definition }) => {
-      const times = ended && timesSince(definition, activatedAtMs, ended.resumedAt.getTime());
-      return times === null ? [] : { ...key, ...times };
+    const rows = timers.flatMap(({ key, definition, begunAtMs }) => {
+      const times = ended && timesSince(definition, begunAtMs, ended.resumedAt.getTime());
+      return times === null ? [] : { ...key, ...times, begunAtMs };
     });
     await insertStartTimers(transaction, rows);
     return { timers, pause: await lastPauseOf(transaction, process), wasPaused: ended !== null };
@@ -69,8 +70,8 @@ export async function resumeProcess(
   const next = (await readStartTimers(database, deploymentId)).find((row) => row.processId === processId);
   const missed = await missedTimes(database, timers, pause);
   // A date that had passed at a deployment during the pause would have fired then.
-  const pastDates = timers.flatMap(({ pastDateMs, activatedAtMs }) =>
-    missed !== null && pastDateMs !== null && isWithin(missed, activatedAtMs) && !isWithin(missed, pastDateMs)
+  const pastDates = timers.flatMap(({ pastDateMs, begunAtMs }) =>
+    missed !== null && pastDateMs !== null && isWithin(missed, begunAtMs) && !isWithin(missed, pastDateMs)
       ? new Date(pastDateMs)
       : [],
   );
@@ -100,7 +101,8 @@ export async function admitStartTime(
       (other.timeAfter(atMs - 1) ?? Infinity) < (one.timeAfter(atMs - 1) ?? Infinity) ? other : one,
     );
   const doubtOf = async ({ timers }: PastTime): Promise<string | null> => {
-    if (timer.pastDateMs === atMs) return 'that date had passed at the deployment, and fires with each one';
+    if (timer.pastDateMs === atMs)
+      return 'that date had passed at its first deployment, and fires without a record';
     const known = all.map(({ keyOf }) => keyOf(atMs).dedupKey);
     if (timers.some((each) => !known.includes(each)))
       return 'a start event of another version has run for that time';
@@ -121,27 +123,33 @@ export async function admitStartTime(
 interface StartTimer extends Timer {
   readonly key: StartTimerKey;
   readonly definition: TimerDefinition;
-  readonly activatedAtMs: number;
-  /** This is the timer's date, if that had passed at the activation. */
+  readonly begunAtMs: number;
+  /** This is the timer's date, if that had passed when the timer began. */
   readonly pastDateMs: number | null;
 }
 
-function timersOf(model: PackageModel, address: ProcessAddress, activatedAtMs: number): StartTimer[] {
+function timersOf(
+  model: PackageModel,
+  address: ProcessAddress,
+  { activatedAtMs, known }: Activation,
+): StartTimer[] {
   const { tenant, module, deploymentId, processId } = address;
   const process = model.processes.get(processId);
   return (process === undefined ? [] : startPointsOf(process)).flatMap(({ nodeId, trigger, event }) => {
     if (event.kind !== 'timer') return [];
     const { timer: definition } = event;
     const key = { deploymentId, processId, startEventId: nodeId, trigger };
-    const firstMs = firstTimes(definition, activatedAtMs)?.dueAtMs ?? Infinity;
+    const begunAtMs =
+      known?.find((each) => each.isOwn && placeOf(each) === placeOf(key))?.begunAtMs ?? activatedAtMs;
+    const firstMs = firstTimes(definition, begunAtMs)?.dueAtMs ?? Infinity;
     return {
       key,
       definition,
-      activatedAtMs,
-      pastDateMs: firstMs <= activatedAtMs ? wholeMs(firstMs) : null,
+      begunAtMs,
+      pastDateMs: firstMs <= begunAtMs ? wholeMs(firstMs) : null,
       owner: { tenant, module, kind: 'process', name: processId },
       keyOf: (atMs) => startTimeKey({ tenant, module, ...key }, atMs),
-      timeAfter: (afterMs) => startTimeAfter(definition, activatedAtMs, afterMs),
+      timeAfter: (afterMs) => startTimeAfter(definition, begunAtMs, afterMs),
     };
   });
 }
@@ -151,9 +159,9 @@ async function lastPauseOf(runner: StatementRunner, process: ProcessAddress): Pr
   return pauses.find(({ processId }) => processId === process.processId) ?? null;
 }
 
-async function activationOf(runner: StatementRunner, process: ProcessAddress): Promise<number> {
+async function activationOf(runner: StatementRunner, process: ProcessAddress): Promise<Activation> {
   const activation = await readActivation(runner, process.deploymentId);
-  if (activation !== null) return activation.activatedAtMs;
+  if (activation !== null) return activation;
   throw new EngineError(
     'SUTRA.TIMER_START.NOT_FOUND',
     `The deployment of ${process.processId} has just been replaced or drained; try again.`,

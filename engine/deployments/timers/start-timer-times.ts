@@ -1,9 +1,9 @@
 /**
- * Computes when a timer start event fires. Its first time counts from the activation of its deployment.
+ * Computes when a timer start event fires. Its first time counts from the activation of the first version that has it.
  *
  * T1 A literal time was checked when the model was compiled, so only an expression can be wrong here.
  * T2 A row stores the next time and the interval after it. The later times of a calendar cycle are computed again from the model
- * and the time of the activation, which give the same schedule each time.
+ * and the time at which the timer began, which give the same schedule each time.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
@@ -48,45 +48,55 @@ export function timesAfter(
   return rowOf(nextTimesOf({ dueAtMs: Math.round(dueAtMs), cycle, schedule }, nowMs));
 }
 
-/** Returns the times that remain after the whole millisecond `afterMs`, for a timer that was armed at `activatedAtMs`. */
+/** Returns the times that remain after the whole millisecond `afterMs`, for a timer that was armed at `begunAtMs`. */
 export function timesSince(
   timer: TimerDefinition,
-  activatedAtMs: number,
+  begunAtMs: number,
   afterMs: number,
 ): StartTimerTimes | null {
-  const schedule = startSchedule(timer, activatedAtMs);
-  let times = firstTimes(timer, activatedAtMs);
+  const schedule = startSchedule(timer, begunAtMs);
+  let times = firstTimes(timer, begunAtMs);
   // The second round passes a time whose microseconds fall into that millisecond.
   while (times !== null && wholeMs(times.dueAtMs) <= afterMs) times = timesAfter(times, afterMs, schedule);
   return times;
 }
 
-/** Returns the first time after `afterMs`, in whole milliseconds. Times that the calendar gives also count before the activation. */
-export function startTimeAfter(
-  timer: TimerDefinition,
-  activatedAtMs: number,
-  afterMs: number,
-): number | null {
-  const time = timeOf(timer, activatedAtMs);
+/** Returns the first time after `afterMs`, in whole milliseconds. Times that the calendar gives also count before the timer began. */
+export function startTimeAfter(timer: TimerDefinition, begunAtMs: number, afterMs: number): number | null {
+  const time = timeOf(timer, begunAtMs);
   const cycle = time.kind === 'cycle' && 'kind' in time.cycle ? time.cycle : null;
   const isByCalendar = cycle !== null && (cycle.kind === 'cron' || cycle.start !== null);
-  const times = isByCalendar
-    ? firstTimesOf(time, afterMs, 'later')
-    : timesSince(timer, activatedAtMs, afterMs);
+  const times = isByCalendar ? firstTimesOf(time, afterMs, 'later') : timesSince(timer, begunAtMs, afterMs);
   return times && wholeMs(times.dueAtMs);
 }
 
 /** The schedule of a calendar cycle (T2); null for any other timer. */
-export function startSchedule(timer: TimerDefinition, activatedAtMs: number): Schedule | null {
+export function startSchedule(timer: TimerDefinition, begunAtMs: number): Schedule | null {
   if (timer.kind !== 'cycle') return null;
   try {
-    const time = timeOf(timer, activatedAtMs);
-    return time.kind === 'cycle' && 'kind' in time.cycle ? scheduleOf(time.cycle, activatedAtMs) : null;
+    const time = timeOf(timer, begunAtMs);
+    return time.kind === 'cycle' && 'kind' in time.cycle ? scheduleOf(time.cycle, begunAtMs) : null;
   } catch (error) {
     // An earlier release may have armed the timer with an expression that is invalid today. The row's interval then applies.
     if (error instanceof EngineError) return null;
     throw error;
   }
+}
+
+/**
+ * Returns a text that is equal for timers with equal times, however they are written. It is stored, so its form must not change.
+ * @throws EngineError SUTRA.DEPLOYMENT.START_TIMER_INVALID
+ */
+export function timeText(timer: TimerDefinition, begunAtMs: number): string {
+  const time = timeOf(timer, begunAtMs);
+  if (time.kind === 'date') return `date ${time.dueAtMs}`;
+  if (time.kind === 'duration') return `duration ${time.months ?? 0} ${time.durationMs}`;
+  const { cycle } = time;
+  if (!('kind' in cycle)) return `interval ${cycle.repetitions ?? '-'} ${cycle.intervalMs}`;
+  if (cycle.kind === 'cron') return `cron ${cycle.dialect ?? '-'} ${cycle.text}`;
+  const { repetitions, period, start, isCountedBack } = cycle;
+  const anchor = start === null ? '-' : `${isCountedBack ? 'until' : 'from'} ${start.atMs} ${start.zone}`;
+  return `period ${repetitions ?? '-'} ${period.months} ${period.days} ${period.ms} ${anchor}`;
 }
 
 function rowOf(times: TimerTimes | null): StartTimerTimes | null {

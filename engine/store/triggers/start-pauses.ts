@@ -1,5 +1,6 @@
 /** The pauses of timer starts. A pause belongs to a process of a module, so it outlasts a version that renames the start event. */
 import { returningFirst, returningNothing, returningRows } from '../driver/returning.ts';
+import type { KnownTimer } from './known-timers.ts';
 
 type ModuleProcess = Readonly<Record<'tenant' | 'module' | 'processId', string>>;
 
@@ -68,12 +69,16 @@ export const readStartPauses = returningRows<
 export const READ_ACTIVATION = {
   name: 'read_activation',
   text: `
-SELECT (extract(epoch FROM deployed_at) * 1000)::double precision AS "activatedAtMs"
+SELECT (extract(epoch FROM deployed_at) * 1000)::double precision AS "activatedAtMs", known_timers AS known
 FROM deployment
 WHERE id = $1::text AND state = 'active'`,
 };
 
+export interface Activation {
+  readonly activatedAtMs: number;
+  /** If this is null, every timer began at the activation. */
+  readonly known: readonly KnownTimer[] | null;
+}
+
 /** Returns null if the deployment is not active. */
-export const readActivation = returningFirst<{ readonly activatedAtMs: number }, [deploymentId: string]>(
-  READ_ACTIVATION,
-);
+export const readActivation = returningFirst<Activation, [deploymentId: string]>(READ_ACTIVATION);

@@ -35,11 +35,11 @@ export type StartTimerRow = StartTimerKey & StartTimerTimes;
 /** Tells one firing of a start timer from the others. */
 export interface ArmedTime {
   readonly dueAtMs: number;
-  /** The timer was armed at this time, when its deployment became active. */
-  readonly activatedAtMs: number;
+  /** The first version that has the timer became active at this time. */
+  readonly begunAtMs: number;
 }
 
-export type LockedStartTimer = StartTimerRow & ArmedTime;
+export type ArmedStartTimer = StartTimerRow & ArmedTime;
 
 type NamedStartTimer = Omit<StartTimerKey, 'deploymentId'> & Pick<InboxKey, 'tenant' | 'module'>;
 
@@ -59,6 +59,8 @@ export interface SignalStartRow {
 
 const KEY_COLUMNS = `t.deployment_id AS "deploymentId", t.process_id AS "processId",
   t.start_event_id AS "startEventId", t.trigger`;
+
+const BEGUN_AT_MS = '(extract(epoch FROM COALESCE(t.begun_at, d.deployed_at)) * 1000)::double precision';
 
 function keyValues(keys: readonly StartTimerKey[]): readonly unknown[] {
   return [
@@ -81,12 +83,12 @@ function rowValues(rows: readonly StartTimerRow[]): readonly unknown[] {
 export const INSERT_START_TIMERS = {
   name: 'insert_start_timers',
   text: `
-INSERT INTO start_timer (deployment_id, process_id, start_event_id, trigger, due_at, remaining, interval_ms)
+INSERT INTO start_timer (deployment_id, process_id, start_event_id, trigger, due_at, remaining, interval_ms, begun_at)
 SELECT r.deployment_id, r.process_id, r.start_event_id, r.trigger, to_timestamp(r.due_at_ms / 1000), r.remaining,
-  r.interval_ms
+  r.interval_ms, to_timestamp(r.begun_at_ms / 1000)
 FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::double precision[], $6::bigint[],
-  $7::double precision[])
-  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining, interval_ms)
+  $7::double precision[], $8::double precision[])
+  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining, interval_ms, begun_at_ms)
 WHERE NOT EXISTS (
   SELECT FROM deployment AS d
   JOIN start_pause AS p ON p.tenant = d.tenant AND p.module = d.module
@@ -97,10 +99,10 @@ WHERE NOT EXISTS (
 /** Leaves out the timers of paused processes (S4). */
 export async function insertStartTimers(
   runner: StatementRunner,
-  rows: readonly StartTimerRow[],
+  rows: readonly ArmedStartTimer[],
 ): Promise<void> {
   if (rows.length === 0) return;
-  await runner.run(INSERT_START_TIMERS, rowValues(rows));
+  await runner.run(INSERT_START_TIMERS, [...rowValues(rows), rows.map((row) => row.begunAtMs)]);
 }
 
 export const INSERT_SIGNAL_STARTS = {
@@ -142,12 +144,20 @@ WITH ended AS (
 timers AS (
   DELETE FROM start_timer
   WHERE deployment_id = ANY(ARRAY(SELECT id FROM ended))
+  RETURNING deployment_id, jsonb_build_object('processId', process_id, 'startEventId', start_event_id, 'trigger', trigger,
+    'times', jsonb_build_object('dueAtMs', extract(epoch FROM due_at) * 1000, 'remaining', remaining, 'intervalMs', interval_ms)) AS timer
+),
+stopped AS (
+  UPDATE deployment AS d
+  SET stopped_timers = t.timers
+  FROM (SELECT deployment_id, jsonb_agg(timer) AS timers FROM timers GROUP BY deployment_id) AS t
+  WHERE d.id = t.deployment_id
 )
 DELETE FROM signal_start
 WHERE deployment_id = ANY(ARRAY(SELECT id FROM ended))`,
 };
 
-/** Removes the start timers and start signals of all inactive deployments in this deployment's module. */
+/** Removes the start timers and start signals of all inactive deployments in this deployment's module, and notes where the timers stood. */
 export const disarmModule = returningNothing<[deploymentId: string]>(DISARM_MODULE);
 
 /** Uses `start_timer_pkey`. Reads the clock of this moment, not of the transaction's start. */
@@ -162,14 +172,13 @@ export const LOCK_START_TIMERS = {
   text: `
 SELECT ${KEY_COLUMNS},
   (extract(epoch FROM t.due_at) * 1000)::double precision AS "dueAtMs", t.remaining, t.interval_ms AS "intervalMs",
-  (SELECT (extract(epoch FROM d.deployed_at) * 1000)::double precision FROM deployment AS d WHERE d.id = t.deployment_id)
-    AS "activatedAtMs"
+  (SELECT ${BEGUN_AT_MS} FROM deployment AS d WHERE d.id = t.deployment_id) AS "begunAtMs"
 FROM ${DUE_OF_KEYS}
 FOR UPDATE OF t SKIP LOCKED`,
 };
 
 /** Locks and returns the given start timers that are due and not locked elsewhere. */
-export const lockStartTimers = returningRows<LockedStartTimer, [keys: readonly StartTimerKey[]]>(
+export const lockStartTimers = returningRows<ArmedStartTimer, [keys: readonly StartTimerKey[]]>(
   LOCK_START_TIMERS,
   { bind: keyValues },
 );
@@ -232,7 +241,7 @@ export interface DueStartTimer extends StartTimerKey, ArmedTime {
 const selectDue = (filter: string): string => `
 SELECT ${KEY_COLUMNS}, d.tenant, d.module,
   (extract(epoch FROM t.due_at) * 1000)::double precision AS "dueAtMs",
-  (extract(epoch FROM d.deployed_at) * 1000)::double precision AS "activatedAtMs",
+  ${BEGUN_AT_MS} AS "begunAtMs",
   (extract(epoch FROM now() - t.due_at) * 1000)::double precision AS "lateMs"
 FROM start_timer AS t
 JOIN deployment AS d ON d.id = t.deployment_id

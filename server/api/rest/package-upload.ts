@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
-import { ACCEPTABLE_CODES } from '../../../base/operate/acceptable.ts';
+import { DEPLOYMENT_CODES } from '../../../base/operate/acceptable.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { readPackageArchive } from '../../../definitions/package/archive.ts';
 import { packageLimits } from '../../../definitions/package/layout.ts';
@@ -19,7 +19,7 @@ export interface UploadedPackage {
 }
 
 export const acceptQuery = q.choices(
-  ACCEPTABLE_CODES,
+  DEPLOYMENT_CODES,
   'Findings with these codes, separated by commas, do not refuse the package.',
 );
 

@@ -36,17 +36,25 @@ it('lint --against fails if the earlier version has an error', async (test) => {
 });
 
 for (const target of anyDatabase()) {
-  it(`a strict deployment fails and a watch warns, both on standard error, on ${target.name}`, async (test) => {
+  it(`a harmful deployment fails and a watch that accepts it warns, both on standard error, on ${target.name}`, async (test) => {
     const engine = await TestEngine.start({ database: await target.open() });
     test.after(() => engine.stop());
     await engine.deploy(filesOf(booking('amount')));
     await engine.post('/sutra/processes/m/start', {});
     const args = ['deploy', await folderOf(test, booking('cents')), '--url', engine.url];
     const conflict = /CONTRACT_BROKEN Channel "book".*1 instance.*"cents"/;
-    const { code, stdout, stderr } = await sutra([...args, '--strict']);
-    assert.deepEqual([code, stdout], [2, '']);
-    assert.match(stderr, conflict);
+    for (const flags of [[], ['--strict']]) {
+      const { code, stdout, stderr } = await sutra([...args, ...flags]);
+      assert.deepEqual([code, stdout], [2, '']);
+      assert.match(stderr, conflict);
+      assert.match(stderr, /--accept SUTRA.CHANGE.CONTRACT_BROKEN /);
+    }
+    const unused = { module: 'linted', channels: [{ name: 'idle', transport: 'http' }] };
+    const linted = await sutra(['deploy', await folderOf(test, unused), '--url', engine.url]);
+    assert.equal(linted.code, 0);
+    assert.match(linted.stderr, /warning SUTRA.LINT.CHANNEL_UNUSED/);
 
+    args.push('--accept', 'SUTRA.CHANGE.CONTRACT_BROKEN');
     const child = spawn(process.execPath, [...sutraCommand, ...args, '--watch'], { cwd: projectDir });
     const closed = once(child, 'close');
     let printed = '';

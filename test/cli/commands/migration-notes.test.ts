@@ -71,7 +71,7 @@ for (const target of anyDatabase())
       const ids = [await start('order'), await start('order'), await start('order')];
       const check = { call: 'order-work', id: 'check', input: 'none' };
       const deploymentId = await deploy('order', '2', [check, review('seniors', 'PT4H')]);
-      const migrate = (words) => run(`sutra instance migrate ${words} --to latest --strict`);
+      const migrate = (words) => run(`sutra instance migrate ${words} --to latest`);
       const { stderr } = await migrate('--process order --dry-run');
       assert.equal(stderr.match(/^note: 3 instances, such as .*\n {2}sutra instance move /gm).length, 3);
       assert.doesNotMatch(stderr, /oncology/);

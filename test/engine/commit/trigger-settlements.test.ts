@@ -40,13 +40,13 @@ describe('what a trigger settles', () => {
   });
 
   it('holds a start timer only at the time that was read, whose keys the start would get', () => {
-    const armed = { dueAtMs: nowMs, activatedAtMs: 0 };
+    const armed = { dueAtMs: nowMs, begunAtMs: 0 };
     const holds = (change) =>
       holdsTrigger(
         { ...timer, ...armed },
         { signals: new Map(), startTimers: new Map([[triggerText(timer), { ...row, ...armed, ...change }]]) },
       );
-    assert.deepEqual([{}, { dueAtMs: nowMs + 1 }, { activatedAtMs: 1 }].map(holds), [true, false, false]);
+    assert.deepEqual([{}, { dueAtMs: nowMs + 1 }, { begunAtMs: 1 }].map(holds), [true, false, false]);
   });
 
   it('S2: a start timer goes on to its next time, and ends after its last', () => {

@@ -115,8 +115,8 @@ test('a cancellation doubts the undo steps of an earlier deployment that can no 
   assert.equal(detail.undoStepsInDoubt, 'any of the deployment dep-1');
 });
 
-test('such a warning refuses a strict migration', () => {
-  const strict = { ...migration(), isStrict: true };
-  const [{ message }] = reasonsAgainst(begun(closed(a), open(a)), strict);
+test('such a warning refuses a plain migration', () => {
+  const plain = { ...migration(), accepted: [] };
+  const [{ message }] = reasonsAgainst(begun(closed(a), open(a)), plain);
   assert.match(message, LOST);
 });

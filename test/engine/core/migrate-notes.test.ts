@@ -123,10 +123,10 @@ const changes = {
 };
 
 for (const [name, [old, next, ...expected]] of Object.entries(changes))
-  test(`the notes of a strict migration for ${name}`, () => {
+  test(`the notes of a plain migration for ${name}`, () => {
     const instance = betweenPackages(model(old), model(next)).start();
     if (JSON.stringify(old).includes('charge')) instance.answer('charge', {});
-    instance.mustAdvance({ ...migration(), isStrict: true });
+    instance.mustAdvance({ ...migration(), accepted: [] });
     const { notes = [] } = notesIn(instance.lastEffects);
     assert.deepEqual(
       notes.map(({ kind, elementId, command }) => `${kind} ${elementId} ${command?.split(' ')[7] ?? 'none'}`),

@@ -7,6 +7,7 @@ import type { Effect } from '../../../engine/core/state/effect.ts';
 import { encodePart, encodeSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import type { Stimulus } from '../../../engine/core/state/stimulus.ts';
+import { accept } from '../../support/accept.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { blockModel } from './block-models.ts';
 import { changed, changesOfModels, elementIds, namesOf, renamedAll } from './changed-models.ts';
@@ -39,7 +40,7 @@ function withNumberedKeys({ process, callable = [] }: Played): Played {
 const anew = (id: string): string => `${id}~`;
 
 function migration(deploymentId: string, elements: Readonly<Record<string, string>> = {}): Stimulus {
-  return { kind: 'migrate', deploymentId, elements };
+  return { kind: 'migrate', deploymentId, elements, accepted: accept };
 }
 
 function applied(play: Play, stimulus: Stimulus): readonly Effect[] {

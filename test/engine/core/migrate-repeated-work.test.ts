@@ -120,13 +120,13 @@ for (const [name, [old, next, ...expected]] of Object.entries(changes))
     );
   });
 
-test('a strict migration is refused', () => {
+test('a plain migration is refused', () => {
   const versions = [
     [charge, review],
     [review, charge],
   ];
-  const strict = { ...migration(), isStrict: true };
-  const [reason] = reasonsAgainst(atReview(versions), strict);
+  const plain = { ...migration(), accepted: [] };
+  const [reason] = reasonsAgainst(atReview(versions), plain);
   assert.equal(reason.elementId, 'charge');
 });
 

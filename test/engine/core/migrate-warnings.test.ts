@@ -164,11 +164,11 @@ test('the answer of a step that has failed after it is checked too', () => {
   assert.deepEqual([instance.status, pathsOf(instance)], ['failed', 'score.risk']);
 });
 
-test('a strict migration is refused until the variable is corrected', () => {
+test('a plain migration is refused until the variable is corrected', () => {
   const instance = assessed(later(use('score.level')), later(use('score.risk')), scoreWith('risk'));
-  const strict = { ...migration(), isStrict: true };
-  assert.match(reasonsAgainst(instance, strict)[0].message, /score\.risk/);
-  instance.set({ score: { risk: 'high' } }).mustAdvance(strict);
+  const plain = { ...migration(), accepted: [] };
+  assert.match(reasonsAgainst(instance, plain)[0].message, /score\.risk/);
+  instance.set({ score: { risk: 'high' } }).mustAdvance(plain);
   assert.deepEqual(instance.answer('here').sends.at(-1).body, { x: 'high' });
 });
 

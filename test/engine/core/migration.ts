@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { RefusalReason } from '../../../engine/core/state/effect.ts';
 import type { Stimulus } from '../../../engine/core/state/stimulus.ts';
+import { accept } from '../../support/accept.ts';
 import { start } from '../../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../../support/process-model.ts';
 import { DEPLOYMENT_ID, directory, Instance, type InstanceOptions } from './instance.ts';
@@ -37,7 +38,7 @@ export function between(
 }
 
 export function migration(elements: Elements = {}, deploymentId = NEXT_ID): Stimulus {
-  return { kind: 'migrate', deploymentId, elements };
+  return { kind: 'migrate', deploymentId, elements, accepted: accept };
 }
 
 export function migrated(instance: Instance, elements: Elements = {}): Instance {

@@ -81,7 +81,7 @@ for (const target of testDatabases())
         const transfer = await eventually(() => requests.shift());
 
         const deploymentId = await engine.deploy(packageOf(module, '2', {}, url));
-        const migrated = await engine.post(`/admin/instances/${id}/migrate`, { deploymentId, strict: true });
+        const migrated = await engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
         assert.equal(migrated.status, 200, JSON.stringify(migrated.body));
 
         const again = await engine.fetchTask(module);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { chain, clientOf, element, external, seven } from '../../server/api/camunda/small-models.ts';
+import { accept } from '../../support/accept.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -97,7 +98,7 @@ for (const target of testDatabases()) {
     const dryWarnings = async (compensate) => (await cancel({ compensate, dryRun: true })).preview.warnings;
     const migrate = async (flows) => {
       const deploymentId = await deploy('shop', flows);
-      const { status, body } = await api.post(`/admin/instances/${id}/migrate`, { deploymentId });
+      const { status, body } = await api.post(`/admin/instances/${id}/migrate`, { deploymentId, accept });
       assert.equal(status, 200, JSON.stringify(body));
       return body.warnings;
     };

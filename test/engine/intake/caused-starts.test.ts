@@ -54,7 +54,7 @@ const PAYMENT_COUNT = 3 + 2 * 3 + 2 * 4 + 2;
 const sql = async ({ engine }, text) => (await engine.database.knex.raw(text)).rows;
 
 async function makeOverdue(engine) {
-  await sql(engine, `UPDATE deployment SET deployed_at = deployed_at - interval '1 day'`);
+  await sql(engine, `UPDATE start_timer SET begun_at = begun_at - interval '1 day' WHERE due_at > now()`);
   await sql(engine, `UPDATE start_timer SET due_at = '${OVERDUE_AT}' WHERE due_at > now()`);
 }
 
@@ -216,7 +216,7 @@ for (const target of postgresqlOnly()) {
       );
     });
 
-    it("take a timer's time for one cause in all versions, and each deployment of a past date or run by hand for another", async () => {
+    it("take a timer's time for one cause in all versions, and each run by hand for another", async () => {
       const database = await create();
       const flows = { nightly: `{ start: ${YEARLY} }, ${pay('nightly')}`, past: EVERY_CAUSE.past };
       const versions = ['1', '2', '1'].map((version) => packageOf(flows, { version }));
@@ -225,18 +225,19 @@ for (const target of postgresqlOnly()) {
       for (const files of versions) {
         await first.deploy(files);
         await first.post('/admin/timer-starts/nightly/run');
-        keys.push(...(await payments(first, 2)).values());
+        // The past date fires only with the first version.
+        keys.push(...(await payments(first, keys.length === 0 ? 2 : 1)).values());
       }
       await makeOverdue(await start(database, true));
       const backup = await backUp(database);
       const fired = await payments(await start(database), 1);
-      assert.equal(new Set([...keys, ...fired.values()]).size, 7);
+      assert.equal(new Set([...keys, ...fired.values()]).size, 5);
 
       const held = await start(backup, true);
       await held.deploy(packageOf({ nightly: flows.nightly }, { version: '3' }));
       await makeOverdue(held);
       assert.deepEqual(await payments(await start(backup), 1), fired);
-      // A deployment that races with the time arms it once more.
+      // The time's key stops it if it is armed once more.
       await makeOverdue(await start(backup, true));
       const engine = await start(backup);
       await eventually(
@@ -339,8 +340,7 @@ for (const target of postgresqlOnly()) {
       const overdue = async (isHeld) => {
         const engine = await start(await create(), isHeld);
         await engine.deploy(packageOf(flows));
-        await sql(engine, `UPDATE deployment SET deployed_at = '2020-01-01Z'`);
-        await sql(engine, `UPDATE start_timer SET due_at = '${NEW_YEAR}'`);
+        await sql(engine, `UPDATE start_timer SET begun_at = '2020-01-01Z', due_at = '${NEW_YEAR}'`);
         return engine;
       };
       const { instanceId } = await (await overdue(false)).fetchTask('pay');

@@ -1,6 +1,7 @@
 /** A migrated instance is found under the keys of its new version, or its migration warns. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { accept } from '../../support/accept.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 
@@ -50,7 +51,7 @@ for (const target of anyDatabase())
       const otherId = second && (await start(second)).body.instanceId;
       const deploymentId = await api.deploy(files(module, '2', { ...old, ...next }));
       const migrate = async (more, which = id) =>
-        (await api.post(`/admin/instances/${which}/migrate`, { deploymentId, ...more })).body;
+        (await api.post(`/admin/instances/${which}/migrate`, { deploymentId, accept, ...more })).body;
       const pay = async (reference) =>
         (await api.post(`/${module}/payments`, { reference, no: reference })).body.instanceId;
       const keys = async () =>
@@ -64,16 +65,16 @@ for (const target of anyDatabase())
 
     it('keep their first value under a new name, and back again', async () => {
       const { id, oldId, start, migrate, pay, keys } = await between(overwrite, RENAMED);
-      assert.equal((await migrate({ strict: true })).warnings, undefined);
+      assert.equal((await migrate({ accept: [] })).warnings, undefined);
       assert.deepEqual(await keys(), ['key=I-1', 'no=I-1']);
       assert.equal((await start()).body.code, 'SUTRA.INBOUND.ALIAS_TAKEN');
-      assert.equal((await migrate({ strict: true, deploymentId: oldId })).status, 'running');
+      assert.equal((await migrate({ accept: [], deploymentId: oldId })).status, 'running');
       assert.equal(await pay('I-1'), id);
     });
 
     it('reach a wait that opens later', async () => {
       const { migrate, keys } = await between(working, RENAMED);
-      await migrate({ strict: true });
+      await migrate({ accept: [] });
       await api.complete(await api.fetchTask('work'), {});
       assert.deepEqual(await keys(), ['no=I-1']);
     });
@@ -185,9 +186,9 @@ for (const target of anyDatabase())
         { task: { 'concurrency-key': '=payload.id', 'max-concurrent-per-key': 1 } },
       ],
     ])
-      it(`refuse a strict migration with ${JSON.stringify(words)}`, async () => {
+      it(`refuse a plain migration with ${JSON.stringify(words)}`, async () => {
         const { migrate } = await between(old, next);
-        const reasons = JSON.stringify((await migrate({ strict: true })).attributes.reasons);
+        const reasons = JSON.stringify((await migrate({ accept: [] })).attributes.reasons);
         assert.ok(reasons.includes(words) && !reasons.includes('I-1'), reasons);
       });
   });

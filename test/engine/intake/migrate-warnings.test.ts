@@ -1,4 +1,4 @@
-/** The warnings of a migration reach whoever asked for it, and `strict` leaves such instances where they are. */
+/** A migration that may do harm is refused until its findings are accepted. They then reach whoever asked for it, as warnings. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { reached } from '../../server/api/operations/stock.ts';
@@ -28,14 +28,24 @@ for (const target of testDatabases())
     const deploymentId = await api.deploy(sagaFiles(flow('amount', { compensate: [call('refund')] }), 2));
 
     const migrate = (more) => post(`/admin/instances/${ids[0]}/migrate`, { deploymentId, ...more });
-    const { warnings } = (await migrate({ dryRun: true })).preview;
+    const accept = ['SUTRA.CHANGE.UNDO_LOST', 'SUTRA.CHANGE.DATA_UNFIT'];
+    const { warnings } = (await migrate({ dryRun: true, accept })).preview;
     assert.match(warnings.join('\n'), /^charge has finished .*\nbook reads payment.amount, .*$/);
-    const { reasons } = (await migrate({ strict: true })).attributes;
+    for (const more of [{}, { dryRun: true }, { strict: true }]) {
+      const { detail, attributes } = await migrate(more);
+      assert.ok(detail.includes(`--accept ${accept.join(' --accept ')} `), detail);
+      assert.deepEqual(
+        attributes.reasons.map(({ code, message }) => [code, message]),
+        warnings.map((message, index) => [accept[index], message]),
+      );
+    }
+    const { reasons } = (await migrate({ accept: [accept[0]] })).attributes;
     assert.deepEqual(
-      reasons.map(({ message }) => message),
-      warnings,
+      reasons.map(({ code }) => code),
+      [accept[1]],
     );
-    assert.deepEqual((await migrate()).warnings, warnings);
+    assert.equal((await migrate({ accept: ['SUTRA.OTHER'] })).status, 400);
+    assert.deepEqual((await migrate({ accept })).warnings, warnings);
 
     const operate = (more) =>
       post('/sutra/operations', {
@@ -45,14 +55,19 @@ for (const target of testDatabases())
         deploymentId,
         ...more,
       });
-    const { check } = await operate({ dryRun: true, check: 10 });
+    const refused = (await operate({ dryRun: true, check: 10 })).check.reasons;
+    assert.deepEqual(
+      refused.map(({ count, code }) => [count, code]),
+      accept.map((code) => [2, code]),
+    );
+    const { check } = await operate({ dryRun: true, check: 10, accept });
     assert.deepEqual(
       check.warnings.map(({ count, message }) => [count, message]),
       warnings.map((message) => [2, message]),
     );
-    const { succeeded, failed } = await reached(api, (await operate({ strict: true })).id);
+    const { succeeded, failed } = await reached(api, (await operate()).id);
     assert.deepEqual([succeeded, failed, (await api.instance(ids[3])).deploymentId], [1, 2, deploymentId]);
-    const { id } = await reached(api, (await operate()).id);
+    const { id } = await reached(api, (await operate({ accept })).id);
     const { items } = (await api.get(`/sutra/operations/${id}/items`)).body;
     assert.deepEqual(
       items.map((item) => item.warnings),

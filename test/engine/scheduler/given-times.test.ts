@@ -334,11 +334,7 @@ for (const target of testDatabases()) {
       for (const upgradedAt of [null, new Date()]) {
         await deploy(admin, 'twice', starts);
         await database.knex('database_format').update({ format_8_at: upgradedAt });
-        await database
-          .knex('deployment')
-          .where({ module: 'twice' })
-          .update({ deployed_at: newYear(2019) });
-        await timers().update({ due_at: newYear(2020) });
+        await timers().update({ begun_at: newYear(2019), due_at: newYear(2020) });
         await eventually(async () => (await timers().where('due_at', '>', new Date())).length === 2);
         assert.equal((await kind.ids(database, 'twice')).length, 2);
       }

@@ -106,7 +106,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await timersOf(engine, id), before);
     });
 
-    it('stop with their version, also when it is only drained, and begin anew when it comes back', async () => {
+    it('stop with their version, also when it is only drained, and go on when it comes back', async () => {
       const old = await engine.deploy(timed('ticking', cycle('R/PT0.05S')));
       await becomes(async () => (await startedBy(engine, 'ticking')) >= 2, true);
       const other = await engine.deploy(timed('ticking', withoutTimer('ticking'), '2.0.0'));
@@ -121,6 +121,60 @@ for (const target of testDatabases()) {
       const last = await startedBy(engine, 'ticking');
       await new Promise((resolve) => setTimeout(resolve, 300));
       assert.equal(await startedBy(engine, 'ticking'), last);
+    });
+
+    it('keep their time and count in the next version, and begin anew if they are changed', async () => {
+      const armed = async (id) =>
+        (await timersOf(engine, id)).map(({ dueAt, remaining }) => [dueAt, remaining]);
+      const rows = [
+        cycle('R/P1D'),
+        cycle('R3/P1M'),
+        timerStart('<timeDate>=now() + duration("PT1H")</timeDate>'),
+      ];
+      for (const [index, start] of rows.entries()) {
+        const deploy = (inside, version) => engine.deploy(timed(`kept-${index}`, inside, version));
+        const before = await armed(await deploy(start, '1'));
+        assert.deepEqual(await armed(await deploy(start.replaceAll('"start"', '"renamed"'), '2')), before);
+        assert.notDeepEqual(await armed(await deploy(cycle('R/P2D'), '3')), before);
+        assert.deepEqual(await armed(await deploy(start, '1')), before);
+        await engine.post(`/admin/timer-starts/kept-${index}/pause`);
+        const id = await deploy(start, '4');
+        await engine.post(`/admin/timer-starts/kept-${index}/resume`);
+        assert.deepEqual(await armed(id), before);
+      }
+    });
+
+    const spentRows = [
+      ['date', timerStart('<timeDate>2020-01-01T00:00:00Z</timeDate>')],
+      ['duration', timerStart('<timeDuration>PT0.01S</timeDuration>')],
+      ['cycle', cycle('R1/PT0.01S')],
+    ];
+    for (const [kind, start] of spentRows)
+      for (const isOld of [false, true])
+        it(`do not repeat a spent ${kind}${isOld ? ' of an earlier release' : ''} in any later version`, async () => {
+          const module = `spent-${kind}-${isOld}`;
+          const id = await engine.deploy(timed(module, start));
+          await becomes(() => startedBy(engine, module), 1);
+          if (isOld)
+            await engine.engine.database.knex('deployment').where({ id }).update({ known_timers: null });
+          await engine.deploy(timed(module, withoutTimer(module), '2'));
+          for (const version of ['3', '4', '1.0.0', '1.0.0']) {
+            const next = await engine.deploy(timed(module, start, version));
+            assert.deepEqual([await timersOf(engine, next), await startedBy(engine, module)], [[], 1]);
+            if (version === '1.0.0') await engine.call('DELETE', `/admin/deployments/${next}`);
+          }
+        });
+
+    it('keep the times that an earlier release has armed', async () => {
+      const id = await engine.deploy(timed('armed', cycle('R3/P1D')));
+      const { knex } = engine.engine.database;
+      await knex('deployment').where({ id }).update({ known_timers: null });
+      await knex('start_timer').where({ deployment_id: id }).update({ begun_at: null, remaining: 1 });
+      const before = await timersOf(engine, id);
+      assert.deepEqual(
+        await timersOf(engine, await engine.deploy(timed('armed', cycle('R3/P1D'), '2'))),
+        before,
+      );
     });
 
     it('refuse a package whose expression gives no time, and keep nothing of it', async () => {

@@ -10,6 +10,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { Ajv } from 'ajv';
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -164,7 +165,7 @@ export class Judge {
     const { shop, second, oldId, held } = await this.#begin(trial);
     const files = Object.entries(second).map(([path, content]) => ({ path, text: content }));
     const findings = ofChanges(
-      (await this.#engine.post('/admin/deployments?dryRun=true', { files })).body.warnings,
+      (await this.#engine.post(`${DEPLOY_ANYWAY}&dryRun=true`, { files })).body.warnings,
     );
     // After a finding, an effect that is only late breaks no law.
     if (findings.length > 0) shop.patienceMs = 1000;

@@ -1,5 +1,6 @@
 /** Compares migrated orders with fresh orders of the new version. A lost key needs a warning, and any other difference a note. */
 import assert from 'node:assert/strict';
+import { accept } from '../../support/accept.ts';
 import { STARTED } from './shop.ts';
 
 const HOUR_MS = 3_600_000;
@@ -11,8 +12,8 @@ export async function migrate({ engine, ids }, deploymentId) {
   for (const [name, id] of ids) {
     if (!/^(?:old (?!refund)|held)/.test(name)) continue;
     const path = `/admin/instances/${id}/migrate`;
-    const { preview } = (await engine.post(path, { deploymentId, dryRun: true })).body;
-    const { status, body } = await engine.post(path, { deploymentId });
+    const { preview } = (await engine.post(path, { deploymentId, accept, dryRun: true })).body;
+    const { status, body } = await engine.post(path, { deploymentId, accept });
     assert.ok(status < 500, JSON.stringify(body));
     if (status !== 200) continue;
     assert.deepEqual(preview.warnings, body.warnings);

@@ -1,5 +1,6 @@
 /** Starts one instance of a saga that pays, and acts as its workers and its operator. */
 import assert from 'node:assert/strict';
+import { accept } from '../../support/accept.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Stage } from './stage.ts';
 
@@ -67,7 +68,10 @@ export class Saga extends Stage {
   async migrate() {
     const manifest = this.deployed['package.yaml'].replace('"version":"1"', '"version":"2"');
     this.nextVersion ??= await this.engine.deploy({ ...this.deployed, 'package.yaml': manifest });
-    return this.engine.post(`/admin/instances/${this.id}/migrate`, { deploymentId: this.nextVersion });
+    return this.engine.post(`/admin/instances/${this.id}/migrate`, {
+      deploymentId: this.nextVersion,
+      accept,
+    });
   }
 
   async takeThree() {

@@ -1,6 +1,7 @@
 /** Deploys a small package for each test, and acts as its workers and its operator, over HTTP. */
 import assert from 'node:assert/strict';
 import { after, before } from 'node:test';
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -74,7 +75,7 @@ export class Stage {
 
   redeploy(...parts) {
     const files = Object.entries(this.files(...parts)).map(([path, text]) => ({ path, text }));
-    return this.engine.post('/admin/deployments', { files });
+    return this.engine.post(DEPLOY_ANYWAY, { files });
   }
 
   async start(order = {}) {

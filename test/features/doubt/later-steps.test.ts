@@ -1,6 +1,7 @@
 /** What an instance may still send after one of its calls has ended in doubt. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { accept } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
 import { flowPackage } from '../perimeter/packages.ts';
@@ -231,7 +232,7 @@ test('a migration that renames the channel keeps the doubt', async () => {
   await deploy('1', 'old');
   const { id } = await shop.order('renamed', [500, 200]);
   const deploymentId = await deploy('2', 'new');
-  const { body } = await shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
+  const { body } = await shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId, accept });
   assert.equal(body.status, 'running', JSON.stringify(body));
   await fireTimer(id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');

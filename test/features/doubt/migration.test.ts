@@ -1,6 +1,7 @@
 /** What an instance may send after a migration, if one of its calls may have had its effect. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { accept } from '../../support/accept.ts';
 import { eventually } from '../../support/eventually.ts';
 import { flowPackage } from '../perimeter/packages.ts';
 import { startShop } from './bank.ts';
@@ -64,11 +65,13 @@ async function paused(steps, script, options = {}) {
     const step = {
       deploymentId: await deploy('1.1', between.channel ?? newChannel, between),
       elements: between.elements,
+      accept,
     };
     assert.equal((await shop.engine.post(`/admin/instances/${id}/migrate`, step)).status, 200);
   }
   const deploymentId = await deploy('2', newChannel, options.last ?? between);
-  const migrate = (more) => shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more });
+  const migrate = (more) =>
+    shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId, accept, ...more });
   const goOn = async () => {
     await fireTimer(id);
     const { state, sent } = await shop.settled(id);
@@ -92,7 +95,7 @@ test('a call without a response holds the next request, and the migration says s
     ],
   ]) {
     const { id, migrate, goOn } = await paused(steps, [500, 200], options);
-    assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED', steps);
+    assert.equal((await migrate({ accept: [] })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED', steps);
     assert.match(String((await migrate()).body.warnings), /a call of first has ended without a response/);
     assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1', steps);
     const [{ message }] = await shop.incidentsOf(id);
@@ -154,7 +157,7 @@ test('a migration raises no doubt about a call that got its response, or that on
   ]) {
     const { id, migrate, goOn } = await paused(steps, script, options);
     await eventually(async () => (await timerOf(id)).elementId !== 'first');
-    const { body } = await migrate({ strict: true });
+    const { body } = await migrate({ accept: [] });
     assert.deepEqual([body.status, body.warnings ?? []], ['running', []], JSON.stringify(body));
     assert.equal(await goOn(), expected, steps);
   }
@@ -214,7 +217,7 @@ test('a pending request takes the stricter of its own terms and those of the new
   ]) {
     const { id, migrate } = await paused(slow, [status, 200], options);
     await hasFailedOnce(id);
-    assert.equal((await migrate({ strict: true })).status, 200);
+    assert.equal((await migrate({ accept: [] })).status, 200);
     await shop.passTime(id, passed);
     const { state, sent } = await shop.settled(id);
     assert.equal(`${state} ${sent}`, expected, JSON.stringify([status, options]));
@@ -343,7 +346,7 @@ test('a migration raises no doubt about a call that got its response after it wa
   await hasFailedOnce(id);
   await shop.passTime(id, 'PT1M');
   await eventually(async () => (await timerOf(id)).elementId !== 'new');
-  assert.equal((await migrate({ strict: true })).status, 200);
+  assert.equal((await migrate({ accept: [] })).status, 200);
   assert.equal(await goOn(), 'done 3');
 });
 

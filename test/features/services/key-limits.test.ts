@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { purgeTaskKeys } from '../../../engine/store/maintenance/purge.ts';
 import { Worker } from '../../../worker/index.ts';
 import { TestRun } from '../../engine/runs/run-calls.ts';
+import { accept } from '../../support/accept.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -116,6 +117,7 @@ for (const target of testDatabases()) {
       const deploy = (task, version) => engine.deploy(servicePackage('moved', { moved: task }, {}, version));
       const migrate = async (instanceId, deploymentId) => {
         const { status, body } = await engine.post(`/admin/instances/${instanceId}/migrate`, {
+          accept,
           deploymentId,
         });
         assert.equal(status, 200, JSON.stringify(body));

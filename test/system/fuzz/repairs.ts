@@ -2,6 +2,7 @@
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Snapshot, Token } from '../../../engine/core/state/snapshot.ts';
 import type { Move, Stimulus } from '../../../engine/core/state/stimulus.ts';
+import { accept } from '../../support/accept.ts';
 import { randomContext } from './random-values.ts';
 import type { Random } from './random.ts';
 
@@ -45,5 +46,5 @@ export function randomMigration(snapshot: Snapshot, versions: Versions, random: 
     const from = tokens.length > 0 && random.chance(0.7) ? random.pick(tokens) : random.pick(idsIn(own));
     elements.set(from, random.pick(idsIn(deploymentId)));
   }
-  return { kind: 'migrate', deploymentId, elements: Object.fromEntries(elements) };
+  return { kind: 'migrate', deploymentId, elements: Object.fromEntries(elements), accepted: accept };
 }

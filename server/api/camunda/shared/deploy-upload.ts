@@ -6,6 +6,7 @@
  * L3 The module of shared forms has the latest version of each of its forms, even of one that came with a model.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { RUNNING_SYSTEM_CODES } from '../../../../base/operate/acceptable.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { dialectCodes } from '../../../../definitions/vendors/codes.ts';
@@ -34,6 +35,9 @@ type NumberUpload = (upload: PackageModel, active: readonly PackageModel[]) => P
 
 /** The limit on attempts when another replica or API deploys concurrently with an upload. The number is a guess. */
 const MAX_ATTEMPTS = 20;
+
+/** Camunda takes any valid model, and its clients have no way to accept a finding. */
+const accepted = RUNNING_SYSTEM_CODES;
 
 /** The latest upload of each server. A server runs its uploads one at a time, so that they do not conflict. */
 const lastUploads = new WeakMap<object, Promise<unknown>>();
@@ -109,7 +113,7 @@ export async function removeFile(
     if (model.versions !== undefined && model.deploymentId !== deploymentId) continue;
     const rest = filesWithout(active, model, own.path, model.versions === undefined ? null : numbering);
     if (rest === null) await services.deployments.drain(model.deploymentId);
-    else await services.deployments.deploy(rest, null, { seenIds, supersededIds: [] }, scope);
+    else await services.deployments.deploy(rest, null, { seenIds, supersededIds: [] }, scope, { accepted });
   }
 }
 
@@ -127,7 +131,8 @@ async function deployJoined(
   const { same, supersededIds, warnings } = joint;
   const files = same === undefined ? joint.files : await originalFilesOf(services, same);
   try {
-    const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope);
+    const options = { accepted, restartedIds: changedProcessIds(upload, models) };
+    const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope, options);
     for (const deploymentId of supersededIds)
       log.info('compat.superseded', { deploymentId, supersededBy: deployed.deploymentId });
     for (const warning of [...warnings, ...differencesOf(deployed)])
@@ -138,6 +143,16 @@ async function deployJoined(
     if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
     return deployJoined(services, upload, scope, number, attempt + 1);
   }
+}
+
+/** Camunda sets the start timers of a process's new version anew. A file that is unchanged or carried over keeps its timers. */
+function changedProcessIds(upload: PackageModel, active: readonly PackageModel[]): readonly string[] {
+  const fileOf = ({ files, processes }: PackageModel, id: string): Uint8Array | undefined =>
+    files.find(({ path }) => path === processes.get(id)?.place.file)?.content;
+  return [...upload.processes.keys()].filter((id) => {
+    const content = Buffer.from(fileOf(upload, id) ?? []);
+    return !active.some((model) => content.equals(fileOf(model, id) ?? Buffer.alloc(0)));
+  });
 }
 
 /** Returns the warnings that a model runs differently than in Camunda. Few clients show them, so they are logged too. */

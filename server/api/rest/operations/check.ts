@@ -88,10 +88,10 @@ async function tryOn(
     const { code, message, attributes } = error;
     if (code === 'SUTRA.INTAKE.INSTANCE_BUSY' || refusalKind(error) === 'pressed') return null;
     const reasons = (attributes['reasons'] as readonly RefusalReason[] | undefined) ?? [
-      { elementId: null, message },
+      { elementId: null, tokenId: null, message },
     ];
     const obstacles = reasons.map((reason) => ({
-      code,
+      code: reason.code ?? code,
       elementId: reason.elementId,
       message: reason.message,
     }));

@@ -33,6 +33,7 @@ const OWN_FIELDS = {
   deploymentId: 'migrate',
   elements: 'migrate',
   useCurrent: 'migrate',
+  accept: 'migrate',
   strict: 'migrate',
   moves: 'move',
   variables: 'move',
@@ -86,6 +87,7 @@ const fields = object({
   stopWhenFailing: stopWhenFailing.default(true),
   deploymentId: migrateFields.deploymentId.optional(),
   useCurrent: migrateFields.useCurrent,
+  accept: migrateFields.accept,
   strict: migrateFields.strict,
   elements: migrateFields.elements.optional(),
   moves: moveFields.moves.optional(),
@@ -117,12 +119,12 @@ type RerunCommand = RerunRequest & { readonly kind: 'rerun' };
 
 /** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
 function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunCommand | string {
-  const { action: kind, deploymentId, elements = {}, useCurrent, strict, moves, variables = {} } = given;
+  const { action: kind, deploymentId, elements = {}, useCurrent, accept, moves, variables = {} } = given;
   if (kind === 'rerun') return { kind, ...rerunChoicesOf(given), reason: given.reason };
   if (kind === 'migrate')
     return deploymentId === undefined
       ? 'deploymentId'
-      : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), isStrict: strict };
+      : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), accepted: accept };
   if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables, leavesDoubt: true };
   return kind === 'cancel'
     ? { kind, reason: given.reason ?? DEFAULT_REASON, compensates: given.compensate }

@@ -1,5 +1,6 @@
 /** The route that migrates an instance to another deployment of its module, or previews the migration. */
 import { z } from 'zod';
+import { MIGRATION_CODES } from '../../../../base/operate/acceptable.ts';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';
 import * as about from '../concerns.ts';
@@ -48,10 +49,16 @@ export const migrateFields = {
     .describe(
       'Variables whose current values new undo steps and correlation keys may read, and keys that may get a new value.',
     ),
+  accept: z
+    .array(z.enum(MIGRATION_CODES, `must be one of ${MIGRATION_CODES.join(', ')}`))
+    .max(MAX_MAPPED_ELEMENTS)
+    .optional()
+    .describe('Findings with these codes do not refuse the migration, and become its warnings.'),
+  // A stored operation may have this field.
   strict: z
     .boolean()
     .optional()
-    .describe('An instance that would get a warning is refused, and stays as it is.'),
+    .describe('This has no effect: every migration is refused if it may do harm.'),
 };
 
 const request = object({ ...migrateFields, elements: migrateFields.elements.default({}), reason, dryRun });
@@ -73,8 +80,8 @@ export const migrateRoute = defineRoute({
   codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
   auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
   handle: (call, { instances }) => {
-    const { deploymentId, elements, useCurrent, strict } = call.body;
-    const command = { kind: 'migrate', deploymentId, elements, useCurrent, isStrict: strict } as const;
+    const { deploymentId, elements, useCurrent, accept } = call.body;
+    const command = { kind: 'migrate', deploymentId, elements, useCurrent, accepted: accept } as const;
     return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
   },
 });

@@ -38,10 +38,10 @@ const deployRoute = defineRoute({
   summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
   query: {
     folderName: q.text('`tenant--module--version`, for a zip without labels in its package.yaml.'),
-    dryRun: q.flag('Nothing is stored; the answer has the warnings that the deployment would have.'),
-    strict: q.flag(
-      'Refuses a package that conflicts with a running version, or whose secrets this replica lacks.',
+    dryRun: q.flag(
+      'Nothing is stored; the answer has the refusal or the warnings that the deployment would have.',
     ),
+    strict: q.flag('This has no effect: every deployment is refused if it may do harm.'),
     accept: acceptQuery,
   },
   body: packageBody,
@@ -61,7 +61,6 @@ const deployRoute = defineRoute({
     'SUTRA.DEPLOYMENT.BIND_CONFLICT',
     'SUTRA.DEPLOYMENT.HEAP_FULL',
     'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
-    'SUTRA.DEPLOYMENT.UNSAFE',
     'SUTRA.DEPLOYMENT.NOT_ACCEPTED',
     'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
     'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
@@ -77,7 +76,7 @@ const deployRoute = defineRoute({
       uploaded.folderName,
       null,
       call.scope,
-      { isDryRun, isStrict: call.query.strict === true, accepted: call.query.accept ?? [] },
+      { isDryRun, accepted: call.query.accept ?? [] },
     );
     if (isDryRun) return jsonAnswer(200, { ...outcome, isNew, isDryRun });
     return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });

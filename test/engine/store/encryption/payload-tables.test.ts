@@ -24,7 +24,8 @@ const READABLE = {
   contract: 'digest document',
   data_record: 'store key',
   dead_letter: 'message_key signal_name',
-  deployment: 'searchable retention store_tables versions summary summary_release checked_files rewrites',
+  deployment:
+    'searchable retention store_tables versions summary summary_release checked_files rewrites known_timers stopped_timers',
   deployment_file: 'path content',
   runnable_file: 'path content',
   encryption: 'needed writable retired',

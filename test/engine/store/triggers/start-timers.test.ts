@@ -31,7 +31,15 @@ const keyOf = (deploymentId: string, startEventId = 'start'): StartTimerKey => (
 const armed =
   (id: string, inMs: number, startEventId = 'start'): StartTriggersAt =>
   (nowMs) => ({
-    timers: [{ ...keyOf(id, startEventId), dueAtMs: nowMs + inMs, remaining: 2, intervalMs: 1_000 }],
+    timers: [
+      {
+        ...keyOf(id, startEventId),
+        dueAtMs: nowMs + inMs,
+        remaining: 2,
+        intervalMs: 1_000,
+        begunAtMs: nowMs,
+      },
+    ],
     signals: [{ name: 'alarm', processId: 'order', startEventId: 'signalled', trigger: 0 }],
   });
 
@@ -114,9 +122,27 @@ for (const target of testDatabases()) {
     test(`S2: are due, locked, moved and deleted by their key (${target.name})`, async () => {
       await deploy('one', (nowMs) => ({
         timers: [
-          { ...keyOf('one', 'late'), dueAtMs: nowMs - 2_000, remaining: null, intervalMs: 500 },
-          { ...keyOf('one', 'once'), dueAtMs: nowMs - 1_000, remaining: null, intervalMs: null },
-          { ...keyOf('one', 'far'), dueAtMs: nowMs + 60_000, remaining: null, intervalMs: null },
+          {
+            ...keyOf('one', 'late'),
+            dueAtMs: nowMs - 2_000,
+            remaining: null,
+            intervalMs: 500,
+            begunAtMs: nowMs,
+          },
+          {
+            ...keyOf('one', 'once'),
+            dueAtMs: nowMs - 1_000,
+            remaining: null,
+            intervalMs: null,
+            begunAtMs: nowMs,
+          },
+          {
+            ...keyOf('one', 'far'),
+            dueAtMs: nowMs + 60_000,
+            remaining: null,
+            intervalMs: null,
+            begunAtMs: nowMs,
+          },
         ],
         signals: [],
       }));

@@ -1,6 +1,7 @@
 /** A client of Camunda cancels a part of an instance and gets no body back, so the history and the log name the undo steps that it leaves. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { accept } from '../../../support/accept.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { TestEngine } from '../../../support/engine.ts';
 import { chain, clientOf, element, external, seven } from './small-models.ts';
@@ -157,7 +158,11 @@ for (const target of testDatabases()) {
 
       async function migrate(models, more = {}, version = 2) {
         const deploymentId = await deploy(models, {}, version);
-        const { status, body } = await api.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more });
+        const { status, body } = await api.post(`/admin/instances/${id}/migrate`, {
+          deploymentId,
+          accept,
+          ...more,
+        });
         assert.equal(status, 200, JSON.stringify(body));
       }
 

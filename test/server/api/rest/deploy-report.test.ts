@@ -1,6 +1,7 @@
 /** A deployment reports what it means for the running system, and a dry run reports the same without storing anything. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { RUNNING_SYSTEM_CODES } from '../../../../base/operate/acceptable.ts';
 import { Client } from '../../../../worker/index.ts';
 import {
   booking,
@@ -14,6 +15,7 @@ import { testDatabases } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../../support/principals.ts';
 
+const ANYWAY = `?accept=${RUNNING_SYSTEM_CODES.join(',')}`;
 const ONLY_ADVICE = /^Channel "book": .* the jobs of an application .*$/;
 const reportOf = (findings) =>
   findings.filter(({ code }) => /CHANGE\.|SECRET|VARIABLE_UNSET/.test(code)).map(({ message }) => message);
@@ -42,7 +44,7 @@ for (const target of testDatabases()) {
         files: Object.entries(filesOf(version)).map(([path, text]) => ({ path, text })),
       });
     const dryRun = async (version, caller) => {
-      const { status, body } = await send(version, '?dryRun=true', caller);
+      const { status, body } = await send(version, `${ANYWAY}&dryRun=true`, caller);
       assert.deepEqual([status, body.isDryRun], [200, true], JSON.stringify(body));
       return reportOf(body.warnings).join('\n');
     };
@@ -66,14 +68,17 @@ for (const target of testDatabases()) {
       const instanceId = await start('m');
       const report = await dryRun(next, other);
       assert.match(report, new RegExp(`^Channel "book": version 1 \\(${oldId}, 1 instance\\).*"cents"`));
-      const { status, body } = await send(next, '?strict=true');
-      assert.deepEqual(
-        [status, body.code, reportOf(body.attributes.findings)],
-        [409, 'SUTRA.DEPLOYMENT.UNSAFE', [report]],
-      );
+      for (const query of ['', '?dryRun=true', '?strict=true', '?accept=SUTRA.CHANGE.CHANNEL_GONE']) {
+        const { status, body } = await send(next, query);
+        assert.deepEqual(
+          [status, body.code, body.attributes.codes, reportOf(body.attributes.findings)],
+          [409, 'SUTRA.DEPLOYMENT.NOT_ACCEPTED', ['SUTRA.CHANGE.CONTRACT_BROKEN'], [report]],
+        );
+      }
       assert.deepEqual(await stored(), [oldId]);
-      const deployed = await send(next);
+      const deployed = await send(next, '?accept=SUTRA.CHANGE.CONTRACT_BROKEN');
       assert.deepEqual([deployed.status, reportOf(deployed.body.warnings)], [201, [report]]);
+      assert.equal((await send(next, '', other)).status, 200, 'the active package is never refused');
       const findings = async () =>
         reportOf(
           (await other.get(`/sutra/deployments/${deployed.body.deploymentId}/findings`)).body.findings,
@@ -82,7 +87,7 @@ for (const target of testDatabases()) {
       assert.equal(await dryRun({ ...next, version: '3' }), report);
       await engine.post(`/sutra/instances/${instanceId}/cancel`, {});
       assert.deepEqual(await findings(), []);
-      assert.equal((await send({ ...next, version: '3' }, '?strict=true')).status, 201);
+      assert.equal((await send({ ...next, version: '3' })).status, 201);
     });
 
     it('counts the instances that call the flow with the step, and not those of another flow', async () => {
@@ -158,7 +163,7 @@ for (const target of testDatabases()) {
         await dryRun(using('SHOP_TOKEN')),
         /^Channel "hook" lacks a secret .*SHOP_TOKEN is not set/,
       );
-      assert.equal((await send(using('SHOP_TOKEN'), '?strict=true')).status, 409);
+      assert.equal((await send(using('SHOP_TOKEN'))).status, 409);
       assert.equal(
         (await send(using('OTHER'), '?dryRun=true')).body.code,
         'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN',
@@ -170,21 +175,21 @@ for (const target of testDatabases()) {
       assert.match(JSON.stringify(body.attributes), /SHOP_HOST.*SHOP_TOKEN/);
     });
 
-    it('names a renamed key while an instance has it, and refuses it if the deployment is strict', async () => {
+    it('names a renamed key while an instance has it, and refuses it unless that is accepted', async () => {
       const version = (key, more) => invoicing({ module: 'keys', key, ...more });
       await deploy(version('id'));
       assert.equal(await dryRun(version('no')), '');
       await engine.post('/channels/keys/invoices', { id: 'I-1' });
       assert.match(await dryRun(version('no')), /1 instance\).*"id" is gone \(there is "no" instead/);
-      assert.equal((await send(version('no'), '?strict=true')).status, 409);
-      assert.equal((await send(version('no'))).status, 201);
+      assert.equal((await send(version('no'))).status, 409);
+      assert.equal((await send(version('no'), '?accept=SUTRA.CHANGE.IDENTITY_CHANGED')).status, 201);
       assert.match(await dryRun(version('no', { version: '3' }), other), /"id" is gone/);
     });
 
-    it('gives advice on a further key of unknown length, which a strict deployment passes', async () => {
+    it('gives advice on a further key of unknown length, which refuses nothing', async () => {
       const version = (alias) => invoicing({ module: 'lengths', start: { alias } });
       await deploy(version({ id: '=invoice.id' }));
-      const { status, body } = await send(version({ id: '=invoice.id', no: '=invoice.no' }), '?strict=true');
+      const { status, body } = await send(version({ id: '=invoice.id', no: '=invoice.no' }));
       assert.equal(status, 201);
       assert.match(reportOf(body.warnings).join(), /"invoice.no", which is not known to fit in 512/);
     });
@@ -273,26 +278,32 @@ for (const target of testDatabases()) {
       );
       assert.match(await dryRun(version(closed)), /"fits-0" cannot be read; the schedule "last"/);
       await database.run({ name: 'remove', text: `DELETE FROM schedule WHERE name = 'fits-0'` }, []);
-      const { status, body } = await send(version(object({}), { version: '2' }), '?strict=true');
+      const { status, body } = await send(version(object({}), { version: '2' }));
       assert.equal(status, 201, JSON.stringify(body));
     });
 
-    it('names a start timer whose past date would fire again', async () => {
-      const version = (date, more) => ({
-        module: 'once',
-        steps: [{ start: { timer: date } }, pause],
-        ...more,
-      });
-      const haveStarted = (count) =>
-        eventually(
-          async () => (await engine.get('/sutra/instances?module=once')).body.instances.length === count,
-        );
-      await deploy(version('2020-01-01T00:00:00Z'));
-      await haveStarted(1);
-      assert.match(await dryRun(version('2020-01-01T00:00:00Z', { version: '2' })), /starts it again/);
-      assert.equal(await dryRun(version('2999-01-01T00:00:00Z')), '');
-      await deploy(version('2020-01-01T00:00:00Z', { version: '2' }));
-      await haveStarted(2);
+    it('names a past date that has moved to another process, and so would fire again', async () => {
+      const steps = [{ start: { timer: '2020-01-01T00:00:00Z' } }, pause];
+      await deploy({ module: 'once', steps });
+      assert.equal(await dryRun({ module: 'once', steps, version: '2' }), '');
+      const moved = { module: 'once', steps: [pause], files: { 'flows/renamed.yaml': { steps } } };
+      assert.match(await dryRun(moved), /"renamed".*may start again/);
+    });
+
+    it('refuses a rollback and a repair by the same rule', async () => {
+      const oldId = await deploy(booking('amount', { module: 'back' }));
+      const id = await deploy(booking('cents', { module: 'back', version: '2' }));
+      await start('back');
+      const rollback = await send(booking('amount', { module: 'back' }));
+      assert.deepEqual(rollback.body.attributes.codes, ['SUTRA.CHANGE.CONTRACT_BROKEN']);
+      const files = Object.entries(filesOf(booking('amount', { module: 'back', version: '2' })));
+      const repair = (query) =>
+        engine.post(`/admin/deployments/${id}/repair${query}`, {
+          files: files.map(([path, text]) => ({ path, text })),
+        });
+      assert.deepEqual((await repair('')).body.attributes.codes, ['SUTRA.CHANGE.CONTRACT_BROKEN']);
+      assert.equal((await repair(ANYWAY)).status, 200);
+      assert.equal((await send(booking('amount', { module: 'back' }))).body.deploymentId, oldId);
     });
 
     it('refuses a changed frozen contract in a dry run, and freezes none', async () => {

@@ -5,6 +5,7 @@
  * what they were told of each command, for the audit.
  */
 import assert from 'node:assert/strict';
+import { accept, DEPLOY_ANYWAY } from '../../../support/accept.ts';
 import { pause } from '../../../support/fault-load.ts';
 import type { RetryLoadClient } from '../../../support/retry-load-client.ts';
 import { mixPackage, PACK_OF, type Version } from './mix-package.ts';
@@ -57,7 +58,7 @@ export class MixOperators {
   }
 
   async deploy(version: Version): Promise<void> {
-    const { answer } = await this.#client.insist('POST', '/admin/deployments', this.#packages[version]);
+    const { answer } = await this.#client.insist('POST', DEPLOY_ANYWAY, this.#packages[version]);
     assert.ok(answer.status === 200 || answer.status === 201, JSON.stringify(answer));
     this.#versions.set(String(answer.body['deploymentId']), version);
   }
@@ -146,7 +147,7 @@ export class MixOperators {
     if (deploymentId === undefined || target === undefined) return;
     const elements = Math.random() < 0.5 ? {} : { [PACK_OF[source]]: PACK_OF[target] };
     const path = `/admin/instances/${seen.id}/migrate`;
-    const body = { deploymentId, elements };
+    const body = { deploymentId, elements, accept };
     if (Math.random() < 0.2) await this.#client.insist('POST', path, { ...body, dryRun: true });
     await this.#command(seen, `migrated:${deploymentId}`, path, body);
   }

@@ -14,6 +14,7 @@ import { isLateResult } from '../../../../engine/intake/dropped-results.ts';
 import { jobTask } from '../../../../engine/runs/job-task.ts';
 import { planMessage, startsOf } from '../../../../engine/turns/message-targets.ts';
 import { snapshotView } from '../../../../server/api/views/instance-view.ts';
+import { accept } from '../../../support/accept.ts';
 import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
@@ -195,6 +196,7 @@ class CoreWorld implements World {
     const deploymentId = [...this.#models.keys()].find((id) => id !== this.#snapshot.deploymentId);
     this.#turn({
       kind: 'migrate',
+      accepted: accept,
       deploymentId,
       elements: elementsFor(this.#plan, deploymentId === 'twin' ? '2' : '1'),
     });

@@ -1,6 +1,7 @@
 /** A world on two replicas, spoken to over HTTP. It uses SQL only to see what has become of a message or task, and to check the stored rows. */
 import assert from 'node:assert/strict';
 import { Worker } from '../../../../worker/index.ts';
+import { accept } from '../../../support/accept.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { demand } from '../fuzz-failure.ts';
 import type { Plan } from './plan.ts';
@@ -235,6 +236,7 @@ export class ReplicaWorld implements World {
     const version = this.#version === '1' ? '2' : '1';
     this.#deploymentIds.push(await this.#deploy(version));
     await this.#post(`/admin/instances/${this.#instanceId}/migrate`, {
+      accept,
       deploymentId: this.#deploymentIds.at(-1),
       elements: elementsFor(this.#plan, version),
     });

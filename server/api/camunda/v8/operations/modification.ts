@@ -1,5 +1,6 @@
-/** The modification and the migration of a process instance. Both can skip any step, so they need the grant of a move. */
 import { EngineError } from '../../../../../base/engine-error.ts';
+/** The modification and the migration of a process instance. Both can skip any step, so they need the grant of a move. */
+import { MIGRATION_CODES } from '../../../../../base/operate/acceptable.ts';
 import type { Context } from '../../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../../definitions/model/model.ts';
 import type { Modification } from '../../../../../engine/core/state/stimulus.ts';
@@ -188,6 +189,8 @@ async function migrate(services: Services, call: CamundaCall<RequestBody>): Prom
     kind: 'migrate',
     deploymentId: model.deploymentId,
     elements: Object.fromEntries(elements),
+    // Camunda migrates an instance wherever its elements are mapped.
+    accepted: MIGRATION_CODES,
   } as const;
   await services.instances.by(caller.principal).run(instance.rootId, stimulus, reason);
 }

@@ -1,6 +1,7 @@
 /** A flow returns while its handler with `continue: true` still runs. `law.test.ts` compares such flows with their inline forms. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { accept } from '../../../../support/accept.ts';
 import { call, Run, saga, undoable } from './package.ts';
 
 const step = { flow: 'part', id: 'part', output: 'got' };
@@ -55,6 +56,7 @@ test('a late result of the handler does not give the result of the flow again', 
 test('a migration keeps the handler, and does not repeat the steps after the call', () => {
   const run = returned(flows, { next: flows }).mustAdvance({
     kind: 'migrate',
+    accepted: accept,
     deploymentId: 'next',
     elements: {},
   });

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
 import { instanceSize } from '../../../../../engine/core/data/instance-size.ts';
 import { calledIn } from '../../../../../engine/core/state/called-instance.ts';
+import { accept } from '../../../../support/accept.ts';
 import { call, errorsOf, filesOf, Run, saga, undoable } from './package.ts';
 
 const fail = { fail: 'BROKEN' };
@@ -218,7 +219,12 @@ test('each run of a long loop is undone, and keeps no copy of a large input', ()
 
 describe('a migration', () => {
   const main = { steps: [saga(part, call('x'))] };
-  const migration = (elements = {}) => ({ kind: 'migrate', deploymentId: 'next', elements });
+  const migration = (elements = {}) => ({
+    kind: 'migrate',
+    deploymentId: 'next',
+    elements,
+    accepted: accept,
+  });
   const finished = (next) =>
     new Run({ main, part: flowOf(...two) }, { next: { main, ...next } }).start().finishCalls('a', 'b');
 

@@ -12,6 +12,7 @@ import {
 } from '../../../../engine/core/instance.ts';
 import { checkInvariants, contentsOf } from '../../../../engine/core/invariants.ts';
 import { takeTurn } from '../../../../engine/core/stored-instance.ts';
+import { accept } from '../../../../support/accept.ts';
 import { decisionModel, inputData, literal } from '../../../../support/decisions.ts';
 import { ValueRows, withTinySizes } from '../../../../support/tiny-storage.ts';
 import { allIn, callLabel } from './steps.ts';
@@ -154,7 +155,11 @@ export class EngineRun {
     const deploymentId = `after-${this.#deploymentId}`;
     this.#models.set(this.#deploymentId, this.#model).set(deploymentId, model);
     const target = { [deploymentId]: [...model.processes.values()] };
-    const turn = this.#attempt({ kind: 'migrate', deploymentId, elements: {} }, this.#stored, target);
+    const turn = this.#attempt(
+      { kind: 'migrate', deploymentId, elements: {}, accepted: accept },
+      this.#stored,
+      target,
+    );
     if (turn.outcome.kind === 'refused') return false;
     [this.#model, this.#deploymentId] = [model, deploymentId];
     this.#keep(turn, 'the migration');
