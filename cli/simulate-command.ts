@@ -2,14 +2,15 @@ import { relative, resolve, sep } from 'node:path';
 import { Command, Option } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
+import { runAtOnce } from '../base/steps.ts';
 import { loadSettings } from '../config/load.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
 import { folderNameOf, readPackageFolder } from '../definitions/package/folder.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { formatFindings } from '../definitions/package/report/format.ts';
+import { newPackageSteps } from '../definitions/package/report/proofs.ts';
 import { scenarioCodes, type ScenarioCode } from '../definitions/package/scenarios/codes.ts';
 import { isScenarioFile, readScenarios } from '../definitions/package/scenarios/read-scenario.ts';
-import { compileSavedPackage } from '../definitions/package/standard-names.ts';
 import type { ScenarioResult } from '../server/simulator/run-scenarios.ts';
 import { formatResult, formatResultsJson, formatSummary } from './scenario-output.ts';
 
@@ -44,7 +45,7 @@ async function simulate(
   const files = await readPackageFolder(folder);
   const chosen = chooseScenarios(files, folder, scenarios);
   const folderName = folderNameOf(folder);
-  const { model, findings } = compileSavedPackage(files, { folderName });
+  const { model, findings } = runAtOnce(newPackageSteps(files, { folderName }));
   if (model === null) {
     report([], findings, options);
     return;

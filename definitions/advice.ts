@@ -1,18 +1,16 @@
 /** Advice is a warning that fails `sutra lint` only with `--strict`. */
 import type { Finding } from '../base/engine-error.ts';
 
-/** Each warning with one of these codes is advice. `asAdvice` marks a single finding. */
+/** Each warning with one of these codes is advice, unless it is a proof in our dialect (package/report/proofs.ts). `asAdvice` marks a single finding. */
 export const ADVICE_CODES: readonly string[] = [
   'SUTRA.CHANGE.SENDERS_UNKNOWN',
   'SUTRA.CHANNELS.CODEC_MISSING',
   'SUTRA.CHANNELS.EFFECT_DROPPED',
   'SUTRA.CHANNELS.PATH_HAS_NO_PARAMETERS',
-  'SUTRA.CHANNELS.QUERY_NOT_LISTED',
   'SUTRA.LINT.ALIAS_NEVER_MATCHES',
   'SUTRA.LINT.BUFFER_DROPS_MESSAGES',
   'SUTRA.LINT.CODE_MISSING',
   'SUTRA.LINT.DECISION_INPUT_MISSING',
-  'SUTRA.LINT.DEDUP_KEY_CONSTANT',
   'SUTRA.LINT.DOUBT_REACHES_HANDLER',
   'SUTRA.LINT.END_MISSING',
   'SUTRA.LINT.RESPONSE_CANNOT_COME',

@@ -272,7 +272,7 @@ export const definitionsCodes = {
     'Put the helper that the finding names before the value.',
   ),
   'SUTRA.PACKAGE.TEXT_READ_AS_NUMBER': mistake(
-    'A warning: an expression looks like a date, or like a code such as 01234 or 4100-20, but FEEL computes a number from it.',
+    'An expression looks like a date, or like a code such as 01234 or 4100-20, but FEEL computes a number from it.',
     'Write a string as ="01234", and a date as =date("2030-01-08").',
   ),
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': mistake(

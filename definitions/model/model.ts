@@ -67,6 +67,8 @@ export interface ProcessDefinition extends Signature {
   readonly isAudited?: true;
   /** The process turns auditing off. */
   readonly isUnaudited?: true;
+  /** The author means the findings that these marks name, anywhere in the process (intended.ts). */
+  readonly intended?: readonly string[];
   /** A history never shows values with these names (sensitive-names.ts). */
   readonly sensitiveNames?: ReadonlySet<string>;
   readonly routes?: readonly Route[];
@@ -123,6 +125,8 @@ export interface NodeBase {
   readonly isAudited?: true;
   /** `q:audit` is turned off for this business rule task, so its decision is not recorded. */
   readonly isUnaudited?: true;
+  /** The author means the findings that these marks name, at the node and inside it (intended.ts). */
+  readonly intended?: readonly string[];
 }
 
 export interface ActivityBase extends NodeBase {

@@ -13,6 +13,7 @@ import { checkNoticeChannel } from '../checks/notice-channel.ts';
 import { checkSignatures } from '../checks/types/check-signatures.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { ModelExpression } from '../model/expression-use.ts';
+import { isIntended } from '../model/intended.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
@@ -116,7 +117,8 @@ export function* packageSteps(
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
   const { model, findings } = yield* compileFiles(files, options);
-  const marked = markAdvice(findings);
+  const processes = [...(model?.processes.values() ?? [])];
+  const marked = markAdvice(findings.filter((finding) => !isIntended(finding, processes)));
   const keepsIds = options.keepsIds ?? options.parts?.isStored;
   return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files) };
 }

@@ -28,7 +28,8 @@ import {
 } from '../../definitions/package/package.ts';
 import { markAdvice } from '../../definitions/package/report/mark-advice.ts';
 import { withElementNames } from '../../definitions/package/report/name-elements.ts';
-import { possibleIdsOf, savedPackageSteps } from '../../definitions/package/standard-names.ts';
+import { newPackageSteps } from '../../definitions/package/report/proofs.ts';
+import { possibleIdsOf } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
 import {
@@ -252,7 +253,7 @@ export class Deployer {
       if (await isDeploymentKnown(database, storedId)) return this.#compileStored({ storedId, ...options });
     // The stored files have this order, and the registry can reuse only what was compiled in it.
     const sorted = files.toSorted((one, other) => (one.path < other.path ? -1 : 1));
-    return runInSlices(savedPackageSteps(sorted, options));
+    return runInSlices(newPackageSteps(sorted, options));
   }
 
   /** If the files fail a check, its errors become warnings (Y2). */

@@ -24,7 +24,7 @@ interface Key {
   readonly isRequired: boolean;
 }
 
-const COMMON = new Set(['id', 'name', 'audit']);
+const COMMON = new Set(['id', 'name', 'audit', 'intended']);
 const TYPES: Readonly<Record<string, string>> = { string: 'text', array: 'list', object: 'mapping' };
 
 export function flowKeysPage(): string {
@@ -39,7 +39,7 @@ export function flowKeysPage(): string {
     '# The keys of flows',
     GENERATED,
     `[Flows](flows.md) has examples and the rules. Below, \`a.b\` is the key \`b\` in the mapping under \`a\`, or in each entry of its list.
-Every step may also have an [\`id\`](flows.md#ids) and a \`name\`, and all but \`choose\` and \`parallel\` may have [\`audit\`](packages.md#auditing).`,
+Every step may also have an [\`id\`](flows.md#ids), a \`name\` and [\`intended\`](lint.md#proven-mistakes), and all but \`choose\` and \`parallel\` may have [\`audit\`](packages.md#auditing).`,
     section('## The file', keysOf(root)),
     '## Steps',
     ...steps.map(([name, node]) => section(`### \`${name.replace('step-', '')}\``, ownKeys(node))),

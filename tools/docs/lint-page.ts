@@ -143,15 +143,15 @@ const INTRODUCTION = `# Lint
 
 ${GENERATED}
 
-\`sutra lint <path…>\` reports everything that a deployment would refuse. It also reports likely mistakes, such as dead ends,
-joins that never fire and waits that nothing can answer. Each finding has a place, a code ([errors.md](errors.md)), a message and a remedy.
+\`sutra lint <path…>\` reports everything that a deployment would refuse. It also reports likely mistakes, such as dead ends
+and waits that nothing can answer. Each finding has a place, a code ([errors.md](errors.md)), a message and a remedy.
 
 ## What to check
 
 - **A folder** is checked as a package: all its files, including scenarios, and the references between them.
 - **A file** is checked alone: a \`.bpmn\` or \`.dmn\` file, a flow, \`channels.yaml\` or \`package.yaml\`. Lint then skips the checks
   that need other files: references to channels, schemas, decisions, imported decision models and called processes, and the
-  package's labels in a bind. Of the advice on [paths](#paths), it gives only \`PATHS_NOT_JOINED\` and \`ALL_FLOWS_TAKEN\`, and it finds no
+  package's labels in a bind. Of the findings on [paths](#paths), it gives only \`PATHS_NOT_JOINED\` and \`ALL_FLOWS_TAKEN\`, and it finds no
   value that a choice leaves out. It assumes the defaults of \`unbound-tasks\` and \`listeners\`.
 - **Several paths** are checked in order, and their findings are listed together.
 
@@ -162,9 +162,49 @@ With \`--against <folder>\`, lint also reports one package's [conflicts](package
 It assumes that every process has instances, and that a pull channel which no process uses has jobs. It sees no callers in other packages.
 A channel that is kept from the earlier version is not reported as unused.
 
+## Proven mistakes
+
+These findings prove a wrong result, a loss or a leak, so they are errors. Lint fails, and a new package is refused wherever it is deployed.
+
+| finding | example |
+| --- | --- |
+| \`BRANCHES_NOT_JOINED\`, \`PATHS_NOT_JOINED\` | Parallel branches meet without a join, so a claim is paid twice. |
+| \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. |
+| \`JOIN_NEVER_FIRES\` | A parallel gateway waits for two alternatives. |
+| \`CASE_NEVER_TAKEN\`, \`RULE_NEVER_MATCHES\` | \`> 1000\` comes after \`> 100\`, in a choice or under the hit policy FIRST. |
+| \`TEST_ALWAYS_PASSES\` | A condition is \`kind != "a" or kind != "b"\`. |
+| \`TEXT_READ_AS_NUMBER\`, \`NUMBER_MISREAD\` | \`=4100-20\` gives 4080, and the cell \`> 1,000\` means "over 1, or 0". |
+| \`ZONE_ABBREVIATED\` | \`17:00:00@BST\` is the time of Bangladesh. |
+| \`DEDUP_KEY_CONSTANT\`, \`ALIAS_CONSTANT\` | The key is \`="order.id"\`, which is the same for all orders. |
+| \`WAIT_HIDDEN_BY_START\` | Each message for a wait starts another instance. |
+| \`TRANSIENT_LOST\`, \`INPUT_MISSING\`, \`DECISION_INPUT_MISSING\`, \`QUERY_NOT_LISTED\` | A step, a called flow or a decision reads a value that is always null there. |
+| \`MESSAGE_ADDED_AGAIN\` | After a timeout, a loop adds the last payment to its total again. |
+| \`KEY_MISLEADING\` | A call with \`input: {}\` sends every variable, or \`excluded-users: reviewer\` lacks its \`=\`. |
+
+If you mean it, mark the step or element. The error shows the line to write:
+
+\`\`\`yaml
+- call: log-visit
+  input: { account: =4100-20 }
+  intended: TEXT_READ_AS_NUMBER
+\`\`\`
+
+\`\`\`xml
+<bpmn:serviceTask id="log" implementation="channel:log">
+  <bpmn:extensionElements><q:intended finding="PATHS_NOT_JOINED" /></bpmn:extensionElements>
+</bpmn:serviceTask>
+\`\`\`
+
+- A mark removes only the finding that it names. \`intended\` also takes a list, and \`q:intended\` can be repeated.
+- On a block, a sub-process or the process, it covers everything inside. The mark for a condition stands on its \`choose\` or gateway.
+- Decision tables and \`channels.yaml\` have no marks. Rewrite the entry, or remove the rule that never decides.
+- Where lint only guesses, as that \`1.500\` means 1500, the same code is advice.
+- The files of other engines and of the original format get only warnings.
+- A package that is already stored still runs, and its unchanged files still deploy. A repair is refused only for a mistake that it adds.
+
 ## Entries that were left out
 
-A model runs without these entries, but hardly ever as its author meant. Lint gives advice about each, in flows and in BPMN.
+A model runs without these entries, but hardly ever as its author meant. Lint reports each, in flows and in BPMN.
 
 | what is missing | what happens | if you meant it |
 | --- | --- | --- |
@@ -182,9 +222,9 @@ Of these entries, a model that was made for another engine is checked only for d
 
 ## Paths
 
-Lint follows tokens and values along the paths of a process. It gives this advice in flows and in BPMN:
+Lint follows tokens and values along the paths of a process. It reports these in flows and in BPMN, as advice unless they are [proven](#proven-mistakes):
 
-| advice | example | not reported |
+| finding | example | not reported |
 | --- | --- | --- |
 | \`PATHS_NOT_JOINED\` | Parallel branches meet at a task, or a reminder leads back to the main path, so a claim is paid twice. | a race that terminates or throws before it waits again, or that meets at a gateway and pays nothing |
 | \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. | branches that are joined later |

@@ -111,6 +111,7 @@ export const WORDS: Readonly<Record<string, ElementWords>> = {
       },
     },
   },
+  intended: { label: 'Intended', attributes: { finding: { label: 'Error of lint that you mean' } } },
   timeout: { label: 'Timeout', usualOn: /serviceTask/ },
   signal: { label: 'Signal payload', usualOn: ANYWHERE, needs: 'signal' },
   store: { label: 'Record', usualOn: ANYWHERE },

@@ -1,4 +1,4 @@
-/** Lists the codes of lint's findings in a package that compiles. All are warnings, which refuse no deployment. */
+/** Lists the codes of lint's findings in a package that compiles. Only the proofs of model/intended.ts refuse a deployment. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 import { mistake } from '../../codes.ts';
 
@@ -52,11 +52,11 @@ export const lintCodes = {
     'Join the branches with a parallel gateway.',
   ),
   'SUTRA.LINT.PATHS_NOT_JOINED': mistake(
-    'Advice: concurrent paths meet at a node that is no join, so the work after it can be done twice.',
+    'Concurrent paths meet at a node that is no join, so the work after it can be done twice.',
     'Join parallel branches with a gateway, or let the winner of a race terminate a sub-process around them. Give the path of an event that does not interrupt an end of its own.',
   ),
   'SUTRA.LINT.ALL_FLOWS_TAKEN': mistake(
-    'Advice: several sequence flows leave a user task, and those without a condition are all taken, whatever the person decides.',
+    'Several sequence flows leave a user task, and those without a condition are all taken, whatever the person decides.',
     'Put an exclusive gateway with conditions after the task, or a parallel gateway if all paths should run.',
   ),
   'SUTRA.LINT.REMINDER_INTERRUPTS': mistake(
@@ -84,7 +84,7 @@ export const lintCodes = {
     'End that path before the read, set the variable on it, or test the variable with `!= null`.',
   ),
   'SUTRA.LINT.MESSAGE_ADDED_AGAIN': mistake(
-    'Advice: a loop adds up messages, and adds the last one again if a timer comes in place of the next.',
+    'A loop adds up messages, and adds the last one again if a timer comes in place of the next.',
     'End the loop after the timer, or set the variable of the message there.',
   ),
   'SUTRA.LINT.CASES_SWAPPED': mistake(
@@ -132,7 +132,7 @@ export const lintCodes = {
     'Put the `try` of that handler into another `try`, which waits for it.',
   ),
   'SUTRA.LINT.INPUT_MISSING': mistake(
-    'Advice: a called flow reads a variable that its caller does not pass.',
+    'A called flow reads a variable that its caller does not pass.',
     'Pass the variable. If the called flow declares `inputs`, such a call is refused.',
   ),
   'SUTRA.LINT.CONDITION_MAY_BE_NULL': mistake(
@@ -156,7 +156,7 @@ export const lintCodes = {
     'Give the wait a `q:alias`, and register its value when the instance starts.',
   ),
   'SUTRA.LINT.WAIT_HIDDEN_BY_START': mistake(
-    'Advice: a start takes every message that a wait is meant to get, so the message starts another instance or is refused.',
+    'A start takes every message that a wait is meant to get, so the message starts another instance or is refused.',
     'Give the start a unique alias with `on-conflict: correlate`, under the name that the wait has. Or give the wait another channel or message type.',
   ),
   'SUTRA.LINT.ALIAS_CONSTANT': mistake(
@@ -180,11 +180,11 @@ export const lintCodes = {
     'Add the code. If the handler should catch all, remove the name.',
   ),
   'SUTRA.LINT.DECISION_INPUT_MISSING': mistake(
-    'Advice: a decision reads an input that neither its task nor a variable gives. It reads null, so the wrong rule or no rule matches.',
+    'A decision reads an input that neither its task nor a variable gives. It reads null, so the wrong rule or no rule matches.',
     'Give the task that input. If the decision can do without it, give it as `null`.',
   ),
   'SUTRA.LINT.DEDUP_KEY_CONSTANT': mistake(
-    'Advice: a dedup key is the same for all messages, so each message after the first counts as a duplicate.',
+    'A dedup key is the same for all messages, so each message after the first counts as a duplicate.',
     'Compute the key from the message, as in `=order.id`.',
   ),
   'SUTRA.LINT.TASK_FOR_NOBODY': mistake(
@@ -212,7 +212,7 @@ export const lintCodes = {
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',
   ),
   'SUTRA.LINT.ZONE_ABBREVIATED': mistake(
-    'Advice: an expression names a time zone by an abbreviation, whose meaning is guessed. `BST` is read as the time of Bangladesh.',
+    'An expression names a time zone by an abbreviation, whose meaning is guessed. `BST` is read as the time of Bangladesh.',
     'Write the IANA name, such as Europe/London, or an offset.',
   ),
   'SUTRA.LINT.STORE_KEY_HAS_ZONE': mistake(

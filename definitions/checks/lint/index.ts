@@ -1,10 +1,11 @@
 /**
  * Runs lint's checks on a package that compiles. They report constructs that are allowed but are likely mistakes.
  *
- * A correct model must have no findings. Every finding is a warning that says what to do. A deployment neither runs these checks
- * nor logs their findings.
+ * A correct model must have no findings. Every finding is a warning that says what to do. A deployment runs only the checks that
+ * can prove a mistake (package/report/proofs.ts).
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import type { Steps } from '../../../base/steps.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
@@ -25,10 +26,11 @@ import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkSentZones, checkZonedStoreKeys } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
-import { checkPaths } from '../paths/check-paths.ts';
+import { checkPaths, checkProvenPaths } from '../paths/check-paths.ts';
 import { checkMeetingPaths } from '../paths/meeting-paths.ts';
 import { checkMissingEnds } from '../paths/missing-ends.ts';
 import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
+import { checkPackageTables, provingTableSteps } from '../tables/check-tables.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
@@ -53,17 +55,30 @@ import { checkUnusedChannels } from './unused-channels.ts';
 import { checkUnusedVariables } from './unused-variables.ts';
 
 export type { LintContext, OperatorLimits } from './lint-check.ts';
-import { checkPackageTables } from '../tables/check-tables.ts';
 
-const processChecks: readonly ProcessCheck[] = [
-  checkMissingDefaults,
+/** The checks of the first two lists have findings with a code of model/intended.ts. */
+const provingProcessChecks: readonly ProcessCheck[] = [
   checkIdleCases,
-  checkDeadEnds,
-  checkMissingEnds,
-  checkScopeSizes,
   checkDeadJoins,
   checkUnjoinedBranches,
   checkMeetingPaths,
+  checkAbbreviatedZones,
+  checkTransientVariables,
+];
+
+const provingPackageChecks: readonly LintCheck[] = [
+  checkHiddenWaits,
+  checkAliases,
+  checkDecisionInputs,
+  checkMissingInputs,
+];
+
+const processChecks: readonly ProcessCheck[] = [
+  ...provingProcessChecks,
+  checkMissingDefaults,
+  checkDeadEnds,
+  checkMissingEnds,
+  checkScopeSizes,
   checkBoundaryHosts,
   checkCompensation,
   checkMergedUndoData,
@@ -71,21 +86,17 @@ const processChecks: readonly ProcessCheck[] = [
   checkMonthsInTimes,
   checkInterruptingCycles,
   checkZonelessDeadlines,
-  checkAbbreviatedZones,
   checkSentZones,
   checkUnfinishedElements,
-  checkTransientVariables,
   checkUnusedVariables,
   checkIdleAttributes,
 ];
 
 const packageChecks: readonly LintCheck[] = [
+  ...provingPackageChecks,
   checkCalledCompensation,
   checkMessageWaits,
-  checkHiddenWaits,
-  checkAliases,
   checkOneSidedAliases,
-  checkDecisionInputs,
   checkDroppingBuffers,
   checkLiteralRequests,
   checkUnusedChannels,
@@ -94,7 +105,6 @@ const packageChecks: readonly LintCheck[] = [
   checkBudgets,
   checkErrorCodes,
   checkLaterResponses,
-  checkMissingInputs,
   checkLostUndoSteps,
   checkDoubtHandlers,
   checkSplitFlows,
@@ -124,6 +134,29 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
   const ofPaths = checkPaths(model, context).map(inFlowWords);
   const ofNames = checkNames(model, samples, [...reported, ...findings]).map(inFlowWords);
   return [...findings, ...ofPaths, ...ofNames, ...spentBudgetsOf(model)];
+}
+
+/** Runs only the checks that can prove a mistake. They may have other findings too. */
+export function* provingSteps(
+  model: PackageModel,
+  isJudged: (process: ProcessDefinition) => boolean,
+): Steps<readonly Finding[]> {
+  const context: LintContext = { operator: null };
+  const processes = [...model.processes.values()].filter(isJudged);
+  const found: (readonly Finding[])[] = [checkConstantDedupKeys(model, context)];
+  for (const process of processes) {
+    for (const check of provingProcessChecks) {
+      yield;
+      found.push(check(process).map(inFlowWords));
+    }
+  }
+  for (const check of processes.length === 0 ? [] : [...provingPackageChecks, checkProvenPaths]) {
+    yield;
+    found.push(check(model, context).map(inFlowWords));
+  }
+  found.push(yield* provingTableSteps(model));
+  PackageFacts.endLint(model);
+  return found.flat();
 }
 
 function spentBudgetsOf(model: PackageModel): readonly Finding[] {

@@ -6,7 +6,6 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { asAdvice } from '../../advice.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { expressionsIn, namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
@@ -27,10 +26,9 @@ export const checkTransientVariables: ProcessCheck = (process) => {
       read.includes(name) &&
       turns.some(({ moments }) => moments.has(moment)) &&
       !fresh.some(({ moments }) => moments.has(moment));
-    return [...process.nodes.values()].flatMap((node) => {
-      if (readsOf(process, node).some(isLost)) return [findingAt(node, name)];
-      return advisedReadsOf(node).some(isLost) ? [asAdvice(findingAt(node, name))] : [];
-    });
+    return [...process.nodes.values()]
+      .filter((node) => [...readsOf(process, node), ...settingReadsOf(node)].some(isLost))
+      .map((node) => findingAt(node, name));
   });
 };
 
@@ -76,8 +74,8 @@ function readsOf(process: ProcessDefinition, node: FlowNode): readonly Read[] {
   ];
 }
 
-/** These reads get only advice: those of a user task's settings, a template's send and a loop's condition. */
-function advisedReadsOf(node: FlowNode): readonly Read[] {
+/** Lists the reads of a user task's settings, a template's send and a loop's condition. */
+function settingReadsOf(node: FlowNode): readonly Read[] {
   const namesIn = (part: unknown): readonly string[] => expressionsIn(part).flatMap(({ names }) => names);
   if (node.kind === 'userTask') return [{ moment: entering(node.id), names: namesIn(node.details) }];
   const loop = 'loop' in node && node.loop?.kind === 'standard' ? node.loop : null;

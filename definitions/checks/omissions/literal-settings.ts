@@ -33,12 +33,14 @@ export function checkLiteralSettings(
       const form = computedFormOf(literal, variables, isMeant);
       if (form === null) return [];
       const message = `${shown(literal.text)} is taken as plain text; to use the variable, write ${form}`;
-      return asAdvice({
+      const finding: Finding = {
         code: 'SUTRA.FLOWS.KEY_MISLEADING',
         severity: 'warning',
         message,
         place: literal.place,
-      });
+      };
+      // A wrong text in another setting shows in the inbox, but this one silently lets the excluded user in.
+      return literal.setting === 'excludedUsers' ? finding : asAdvice(finding);
     }),
   );
 }

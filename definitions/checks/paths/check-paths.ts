@@ -1,5 +1,6 @@
 /** Runs the checks that follow values along the paths of a process. They share one budget. */
 import type { Finding } from '../../../base/engine-error.ts';
+import type { PackageModel } from '../../model/package-model.ts';
 import type { LintCheck } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
@@ -12,7 +13,7 @@ import { checkSkippedWrites } from './skipped-writes.ts';
 import { checkStaleMessages } from './stale-messages.ts';
 import { checkSwappedCases } from './swapped-cases.ts';
 
-const checks: readonly PathCheck[] = [
+const allChecks: readonly PathCheck[] = [
   checkLostResults,
   checkInterruptingReminders,
   checkIdleLoops,
@@ -22,7 +23,11 @@ const checks: readonly PathCheck[] = [
   checkSwappedCases,
 ];
 
-export const checkPaths: LintCheck = (model) => {
+export const checkPaths: LintCheck = (model) => findingsOf(model, allChecks);
+
+export const checkProvenPaths: LintCheck = (model) => findingsOf(model, [checkStaleMessages]);
+
+function findingsOf(model: PackageModel, checks: readonly PathCheck[]): readonly Finding[] {
   // In the original format, a call's mappings read its answer under a name that no variable has.
   if (model.isOriginalFormat === true) return [];
   const facts = PackageFacts.forCheck(model, 'a value that is lost or not set');
@@ -34,4 +39,4 @@ export const checkPaths: LintCheck = (model) => {
     }
   }
   return findings;
-};
+}

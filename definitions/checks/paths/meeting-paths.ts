@@ -6,6 +6,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { asAdvice } from '../../advice.ts';
 import { exitOf } from '../../model/exits.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import { nodesOf, successorsOf } from '../../model/paths.ts';
@@ -50,8 +51,14 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
     (concurrency ??= Concurrency.of(scope))?.areConcurrent(one, other) ?? true;
   for (const fork of forks) {
     const branches = followBranches(scope.process, fork);
-    if (isUndecided(scope.process, fork, branches)) findings.set(fork.node, allTaken(fork.node));
-    else if (!isRace(scope)) {
+    if (isUndecided(scope.process, fork, branches)) {
+      const repeatsWork = (node: FlowNode): boolean =>
+        meetAt(node, fork, branches, areConcurrent) &&
+        repeatedFrom(scope, fork, node, branches) !== undefined;
+      // Flows without labels that stay apart may be a split without a gateway, which BPMN allows.
+      const isProof = hasLabels(fork) || [...scope.nodes.values()].some(repeatsWork);
+      findings.set(fork.node, isProof ? allTaken(fork.node) : asAdvice(allTaken(fork.node)));
+    } else if (!isRace(scope)) {
       for (const node of scope.nodes.values()) {
         if (isJoin(node) || findings.has(node) || !meetAt(node, fork, branches, areConcurrent)) continue;
         if (findings.size >= MAX_MEETINGS)
@@ -199,12 +206,16 @@ function met(
  * Whether the flows out of a user task look like the person's alternatives, although the token takes them all. Other engines' models
  * often split without a gateway, so there only labels show that intent.
  */
-function isUndecided(process: ProcessDefinition, { node, branches }: Fork, followed: Branches): boolean {
+function isUndecided(process: ProcessDefinition, fork: Fork, followed: Branches): boolean {
+  const { node, branches } = fork;
   if (node.kind !== 'userTask') return false;
   const plain = branches.flat().filter(({ condition }) => condition === null);
-  const hasLabels = branches.flat().every(({ name }) => (name ?? '') !== '');
-  if (!hasLabels && (plain.length < 2 || process.isForeign === true)) return false;
+  if (!hasLabels(fork) && (plain.length < 2 || process.isForeign === true)) return false;
   return !areJoined(process, followed);
+}
+
+function hasLabels({ branches }: Fork): boolean {
+  return branches.flat().every(({ name }) => (name ?? '') !== '');
 }
 
 function allTaken(task: FlowNode): Finding {

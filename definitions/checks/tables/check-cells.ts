@@ -1,5 +1,6 @@
 /** Reports cells of a decision table that are valid FEEL, but do not mean what a person reads in them. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../advice.ts';
 import type { DecisionTable, DmnDialect, SourceText, TableInput, TableOutput } from '../../dmn/model.ts';
 import { looksLikeText, textReadAsNumber } from '../expressions/misread-constants.ts';
 import { warning } from '../lint/lint-check.ts';
@@ -78,11 +79,11 @@ export function* misreadNumbers(column: Column): Generator<Finding> {
     const text = bareText(cell);
     // In a call, commas separate arguments.
     if (/\p{L}\(/u.test(text)) continue;
-    const problem =
-      (isInput ? commaProblem(text) : null) ??
-      dashProblem(text, column) ??
-      (hasThousands ? pointProblem(text) : null);
+    const problem = (isInput ? commaProblem(text) : null) ?? dashProblem(text, column);
+    // 1.500 may be a price or a rate.
+    const guess = hasThousands ? pointProblem(text) : null;
     if (problem !== null) yield warning('SUTRA.LINT.NUMBER_MISREAD', cell.placeAt(0), problem);
+    else if (guess !== null) yield asAdvice(warning('SUTRA.LINT.NUMBER_MISREAD', cell.placeAt(0), guess));
   }
 }
 
@@ -215,6 +216,6 @@ export function* mistypedCells(
     // If the values have another kind than the column declares, the cell is right.
     const isCellRight = isText ? kind === 'boolean' || NUMBER_TYPE.test(kind) : kind === 'string';
     const message = `no ${type} equals ${text}; ${isCellRight ? '' : `${edit}, or `}correct the type of the column`;
-    yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', cell.placeAt(0), message);
+    yield asAdvice(warning('SUTRA.LINT.RULE_NEVER_MATCHES', cell.placeAt(0), message));
   }
 }

@@ -2,6 +2,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import type { SourceText, TableInput } from '../../dmn/model.ts';
 import { listChoices } from '../../feel/check/choices.ts';
 import { choicesOf, describe, mayBe, type StaticType } from '../../feel/check/static-type.ts';
@@ -51,10 +52,12 @@ export function checkGivenValues(model: PackageModel, uses: Uses): readonly Find
   const converting = new Set<string | undefined>(
     model.decisions.models.flatMap(({ source }) => (source.dialect === 'camunda7' ? source.file : [])),
   );
-  return [...uses].flatMap(([{ place }, ofColumn]) => [
-    ...(converting.has(place.file) ? [] : ofColumn.flatMap(wrongKind)),
-    ...unknownWord(ofColumn),
-  ]);
+  return [...uses]
+    .flatMap(([{ place }, ofColumn]) => [
+      ...(converting.has(place.file) ? [] : ofColumn.flatMap(wrongKind)),
+      ...unknownWord(ofColumn),
+    ])
+    .map(asAdvice);
 }
 
 /** Returns null unless the cell has only constants of one kind. */

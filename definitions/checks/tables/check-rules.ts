@@ -1,5 +1,6 @@
 /** Compares the rules of a decision table, and reports overlaps, rules that never decide, and values without a rule. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../advice.ts';
 import type { DecisionTable, TableRule } from '../../dmn/model.ts';
 import { gaveUp, warning } from '../lint/lint-check.ts';
 import { constantsIn, isBlank, readConstantTests } from './constant-tests.ts';
@@ -24,7 +25,7 @@ export function* checkRules(table: DecisionTable, axes: readonly Axis[]): Genera
       yield warning('SUTRA.LINT.RULE_EMPTY', rule.place, message);
     } else if (closed !== undefined) {
       const message = `rule ${index + 1} never matches, because no value that ${closed.name} can have passes \`${closed.entries[index]?.text ?? ''}\`; correct the entry, or remove the rule`;
-      yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', rule.place, message);
+      yield asAdvice(warning('SUTRA.LINT.RULE_NEVER_MATCHES', rule.place, message));
     } else rules.push(index);
   }
   const large = axes.find(({ isTooLarge }) => isTooLarge);
@@ -130,7 +131,11 @@ function* hiddenRules({ table, axes, rules }: Space): Generator<Finding> {
   if (hidden === null) yield tooManyRegions(table);
   for (const rule of hidden ?? []) {
     const message = `rule ${rule + 1} never decides, because the hit policy is FIRST and earlier rules match all that it matches; move it up, or remove it`;
-    yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', (table.rules[rule] ?? table).place, message);
+    const finding = warning('SUTRA.LINT.RULE_NEVER_MATCHES', (table.rules[rule] ?? table).place, message);
+    // A rule for all other inputs is a precaution.
+    yield table.rules[rule]?.inputs.every((cell) => isBlank(cell?.text)) === true
+      ? asAdvice(finding)
+      : finding;
   }
 }
 

@@ -1,9 +1,12 @@
 /** Looks for likely mistakes in the decision tables of a model that compiles. */
 import type { Finding } from '../../../base/engine-error.ts';
+import type { Steps } from '../../../base/steps.ts';
 import { logicsOf, objectsIn } from '../../dmn/model-parts.ts';
 import type { DecisionTable, DmnModel, TableInput } from '../../dmn/model.ts';
 import { anyType } from '../../feel/check/static-type.ts';
+import { isProof } from '../../model/intended.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
 import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { checkMonths } from '../expressions/misread-constants.ts';
 import { GAVE_UP, type LintCheck } from '../lint/lint-check.ts';
@@ -53,36 +56,66 @@ export function checkTables(
   model: DmnModel,
   { variables, uses, isValidator } = NO_CALLERS,
 ): readonly Finding[] {
-  const tables = [...logicsOf(model).values()]
-    .map(({ logic }) => logic)
-    .filter((logic) => logic.kind === 'decision-table');
+  const tables = tablesOf(model);
   const names = model.dialect !== 'standard' || model.isOpen === true ? namesIn(model, tables) : null;
   const isVariable = (name: string): boolean => names === null || names.has(name) || variables.has(name);
   const typeOf = declaredTypesOf(model);
-  const kindOf = (input: TableInput): string => {
-    const [kind = 'any', other] = new Set(uses.get(input)?.map(({ type }) => type.kind));
-    return kind !== 'any' && other === undefined ? kind : (typeOf(input).nameOfVariable ?? '');
-  };
   return tables.flatMap((table) => {
-    const columns = columnsOf(table, kindOf);
+    const columns = columnsOf(table, (input) => kindOf(input, uses, typeOf));
     const findings = columns.flatMap((column) => [
       ...misreadNumbers(column),
       ...unquotedWords(column, isVariable),
       ...mistypedCells(column, model.dialect),
     ]);
     const added = columns.flatMap((column) => [...computedTexts(column), ...checkMonths(column.cells)]);
+    fill(added, columns.flatMap(openCells));
     // A misread number causes overlaps and gaps, which go with it.
     if (!findings.some(({ code }) => code === 'SUTRA.LINT.NUMBER_MISREAD')) {
       fill(findings, checkRules(table, axesOf(table, typeOf)));
-      fill(added, columns.flatMap(openCells));
       if (!isValidator && findings.length + added.length < MAX_FINDINGS_OF_TABLE)
         fill(added, uncoveredValues(table, typeOf, uses));
     }
-    // The findings about types, words and rules come first, so that the limit never cuts one off for the others.
-    const all = [...findings, ...added];
+    // Proofs come first, and then the findings about types, words and rules, so that the limit never cuts one off for the others.
+    const all = [...findings, ...added].toSorted(
+      (one, other) => Number(isProof(other)) - Number(isProof(one)),
+    );
     const shown = [...all.filter((each) => !isGivingUp(each)), ...all.filter(isGivingUp).slice(0, 1)];
     return shown.slice(0, MAX_FINDINGS_OF_TABLE);
   });
+}
+
+/** Runs only the checks that can prove a mistake, and only on standard models. */
+export function* provingTableSteps(model: PackageModel): Steps<readonly Finding[]> {
+  const sources = model.decisions.models
+    .map(({ source }) => source)
+    .filter(({ dialect }) => dialect === 'standard');
+  if (sources.length === 0) return [];
+  const uses = usesOfColumns(model);
+  const findings: Finding[] = [];
+  for (const source of sources) {
+    const typeOf = declaredTypesOf(source);
+    for (const table of tablesOf(source)) {
+      yield;
+      const columns = columnsOf(table, (input) => kindOf(input, uses, typeOf));
+      const misread = columns.flatMap((column) => [...misreadNumbers(column)]);
+      const found = [...misread, ...columns.flatMap(computedTexts), ...columns.flatMap(openCells)];
+      if (table.hitPolicy === 'FIRST' && misread.length === 0)
+        fill(found, checkRules(table, axesOf(table, typeOf)));
+      findings.push(...found.filter(isProof).slice(0, MAX_FINDINGS_OF_TABLE));
+    }
+  }
+  return findings;
+}
+
+function tablesOf(model: DmnModel): readonly DecisionTable[] {
+  return [...logicsOf(model).values()]
+    .map(({ logic }) => logic)
+    .filter((logic) => logic.kind === 'decision-table');
+}
+
+function kindOf(input: TableInput, uses: Uses, typeOf: (input: TableInput) => DeclaredType): string {
+  const [kind = 'any', other] = new Set(uses.get(input)?.map(({ type }) => type.kind));
+  return kind !== 'any' && other === undefined ? kind : (typeOf(input).nameOfVariable ?? '');
 }
 
 function isGivingUp({ code }: Finding): boolean {

@@ -39,6 +39,7 @@ export type QAttributeKind =
   | 'exit-scope'
   | 'exit-status'
   | 'overlap'
+  | 'finding'
   | 'ack';
 
 export interface QAttributeRow {
@@ -115,6 +116,14 @@ const MESSAGE = 'messageEventDefinition';
 const SIGNAL = 'signalEventDefinition';
 const WAITS = [...CATCHES, MESSAGE, 'receiveTask', 'userTask', ...CALLS];
 const TASKS = [...CALLS, 'sendTask', 'receiveTask', 'userTask', 'scriptTask', 'task', 'manualTask'];
+const SUB_PROCESSES = ['subProcess', 'transaction', 'adHocSubProcess'];
+const GATEWAYS = [
+  'exclusiveGateway',
+  'inclusiveGateway',
+  'parallelGateway',
+  'eventBasedGateway',
+  'complexGateway',
+];
 
 /** A rule for messages stands in or beside a `q:source`. On the process, it applies to all sources without their own. */
 const RULE: QElementRow = { ...ROW, owners: ['process', ...WAITS], parents: ['source'] };
@@ -375,17 +384,14 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   },
   audit: {
     ...ROW,
-    owners: [
-      'process',
-      ...CATCHES,
-      ...THROWS,
-      ...TASKS,
-      'callActivity',
-      'subProcess',
-      'transaction',
-      'adHocSubProcess',
-    ],
+    owners: ['process', ...CATCHES, ...THROWS, ...TASKS, 'callActivity', ...SUB_PROCESSES],
     attributes: { payload: required('boolean') },
+  },
+  intended: {
+    ...ROW,
+    owners: ['process', ...CATCHES, ...THROWS, ...TASKS, 'callActivity', ...SUB_PROCESSES, ...GATEWAYS],
+    repeatableOn: 'all',
+    attributes: { finding: required('finding') },
   },
   validators: RULE,
   complexValidator: {

@@ -2,6 +2,7 @@
 import { parseDuration } from '../../../base/iso8601.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { RESULT_FORMS } from '../../feel/camunda/names.ts';
+import { MARKS } from '../../model/intended.ts';
 import { schemaNameOf } from '../../model/messaging.ts';
 import type { QAttributeKind } from './q-elements.ts';
 
@@ -63,6 +64,7 @@ const CHECKS: Readonly<Record<QAttributeKind, Check>> = {
   'exit-scope': oneOf(['process', 'loop', 'run']),
   'exit-status': oneOf(['completed', 'terminated']),
   overlap: oneOf(['allow', 'skip']),
+  finding: oneOf(MARKS),
   'reply-mode': oneOf(['native']),
   binding: oneOf(['caller', 'latest', 'version', 'versionTag']),
   'result-form': oneOf(RESULT_FORMS),

@@ -97,7 +97,7 @@ export const channelsCodes = {
     'Use a fixed path, and have the sender put the value into the body, a header or the query.',
   ),
   'SUTRA.CHANNELS.QUERY_NOT_LISTED': mistake(
-    'Advice: an expression reads a parameter under event.query that no channel lists, so it is always null.',
+    'An expression reads a parameter under event.query that no channel lists, so it is always null.',
     'Add the parameter to query of the channel, or correct its name.',
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(

@@ -20,7 +20,7 @@ export const flowsCodes = {
     'Write `=total` for the expression, which `sutra lint --fix` does, or `="total"` for the text.',
   ),
   'SUTRA.FLOWS.KEY_MISLEADING': mistake(
-    'Advice: a key of a flow, a user task or an HTTP request is accepted, but does not do what it looks like.',
+    'A key of a flow, a user task or an HTTP request is accepted, but does not do what it looks like.',
     'Write the form that the finding gives.',
   ),
   'SUTRA.FLOWS.KEY_MISSING': refusal('A flow lacks a key that it needs.', 'Add the named key.'),

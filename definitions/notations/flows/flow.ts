@@ -18,6 +18,7 @@ export interface Flow {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly intended?: Intended;
   readonly inputs?: readonly FlowInput[];
   readonly result?: readonly Pair[];
   readonly variables: readonly FlowVariable[];
@@ -30,6 +31,9 @@ export interface Flow {
 
 /** `true` or `false`: whether the history has the payloads. BPMN: `q:audit`. */
 export type Audit = Written;
+
+/** The findings that the author means. BPMN: `q:intended`. */
+export type Intended = readonly Written[];
 
 /** Steps in the order in which they run. The list is empty only where the author may omit it. */
 export type Steps = readonly Step[];
@@ -101,6 +105,7 @@ export interface Start {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly intended?: Intended;
   readonly trigger: Trigger | null;
   /** These belong to a start without a trigger. The aliases of a message are in its trigger. */
   readonly aliases: readonly FlowAlias[];
@@ -122,6 +127,7 @@ export interface StepBase {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly intended?: Intended;
   /** These keys are written as `{}` or `false`, which looks like a choice but means the default. */
   readonly blankKeys?: readonly Written[];
 }
@@ -343,6 +349,7 @@ export type Handler = {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly intended?: Intended;
   readonly steps: Steps;
 } & (
   | {

@@ -37,6 +37,7 @@ import {
 import { readRoutes } from '../../notations/bpmn/read/coverage.ts';
 import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
 import { readNode } from '../../notations/bpmn/read/nodes.ts';
+import { readIntended } from '../../notations/bpmn/read/q.ts';
 import { readSignature } from '../../notations/bpmn/read/signature.ts';
 import { Report } from '../../notations/bpmn/report.ts';
 import type { RequiredVariables } from '../../notations/bpmn/required-variables.ts';
@@ -274,6 +275,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
     ...readSignature(context, process, variables),
     ...readRoutes(context, process, graph),
+    ...readIntended(process),
     ...(graph.isAudited === true ? { isAudited: true } : {}),
     ...(graph.isAudited === false ? { isUnaudited: true } : {}),
   };

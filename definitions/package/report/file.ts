@@ -22,6 +22,7 @@ import { standardFileName } from '../standard-names.ts';
 import { sortFindings } from './lint.ts';
 import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
+import { judgeProofs } from './proofs.ts';
 
 /** @param beside other files that this one may import, which are decision models */
 type Lint = (file: PackageFile, beside: readonly PackageFile[]) => readonly Finding[];
@@ -66,7 +67,7 @@ function lintFlow(file: PackageFile): readonly Finding[] {
 
 function ofProcesses({ processes, expressions, findings }: BpmnResult): readonly Finding[] {
   const uses = runAtOnce(checkUses({ ...nothingElse, processes, modelExpressions: expressions }));
-  return [...findings, ...uses, ...processes.flatMap(lintProcess)];
+  return judgeProofs([...findings, ...uses, ...processes.flatMap(lintProcess)], { processes });
 }
 
 const nothingElse: CheckedParts = {
@@ -85,7 +86,7 @@ function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): reado
   );
   const model = models.find((each) => each.file === file.path);
   if (model === undefined || ofFile.some(({ severity }) => severity === 'error')) return ofFile;
-  return [...ofFile, ...checkTables(model.source)];
+  return [...ofFile, ...judgeProofs(checkTables(model.source), { processes: [], tables: [model.source] })];
 }
 
 /** Stands in for labels that only `package.yaml` or the folder's name has. */

@@ -15,6 +15,7 @@ import { compileSavedPackage } from '../standard-names.ts';
 import { changeFindings } from './changes.ts';
 import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
+import { judgedPartsOf, judgeProofs } from './proofs.ts';
 import { checkShownSecrets } from './shown-secrets.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
@@ -77,7 +78,7 @@ function compileAndLint(
     ...checkShownSecrets(model),
     ...ofScenarios,
   ];
-  return { model, findings: markAdvice(all) };
+  return { model, findings: markAdvice(judgeProofs(all, judgedPartsOf(model))) };
 }
 
 /** Sorts by file, line, column and code. Findings without a file come first. */

@@ -14,6 +14,7 @@ import type { PackageFile, PackageModel } from '../../../definitions/model/packa
 import { deployedFiles } from '../../../definitions/package/identity.ts';
 import { packageSteps, type PackageDraft } from '../../../definitions/package/package.ts';
 import { changeFindings } from '../../../definitions/package/report/changes.ts';
+import { withProofs } from '../../../definitions/package/report/proofs.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { Scope } from '../../ports/scope.ts';
 import { readDeploymentFiles } from '../../store/deployments.ts';
@@ -124,11 +125,12 @@ async function readPresent({ database, registry }: RepairOptions, deploymentId: 
   const { findings } = await runInSlices(
     packageSteps(files, { storedId: deploymentId, onDraft: (draft) => ({ processes } = draft) }),
   );
+  const judged = model === null ? findings : await runInSlices(withProofs(model, findings));
   return {
     files,
     model,
     processes: model?.processes ?? processes,
-    errorKeys: new Set(findings.map(errorKey)),
+    errorKeys: new Set(judged.map(errorKey)),
   };
 }
 
@@ -141,13 +143,16 @@ async function compile(
   storedId: string,
   { tenant, module, version }: RepairTarget,
   files: readonly PackageFile[],
-  { errorKeys }: Present,
+  { errorKeys, model: presentModel }: Present,
 ): Promise<{ readonly model: PackageModel; readonly warnings: readonly Finding[] }> {
   const options = { storedId, folderName: `${tenant}--${module}--${version}` };
-  const { findings } = await runInSlices(packageSteps(files, options));
+  const checked = await runInSlices(packageSteps(files, options));
   const parts = registry.heap.newParts(true);
   const { model } = await runInSlices(packageSteps(files, { parts, ...options }));
-  if (model === null) throw invalid(findings);
+  if (model === null) throw invalid(checked.findings);
+  // Files that do not compile may have had any proof.
+  const findings =
+    presentModel === null ? checked.findings : await runInSlices(withProofs(model, checked.findings));
   const added = findings.filter(
     (finding) => finding.severity === 'error' && !errorKeys.has(errorKey(finding)),
   );

@@ -16,7 +16,7 @@ import { readActivityData, rejectAssociations } from './data.ts';
 import { readBoundaryEvent, readIntermediateCatchEvent, readStartEvent, readThrowEvent } from './events.ts';
 import { readComplexGateway, readEventBasedGateway } from './gateways.ts';
 import { readLoop } from './loop.ts';
-import { readAudit } from './q.ts';
+import { readAudit, readIntended } from './q.ts';
 import { readSubProcess } from './sub-process.ts';
 
 /** Each reader gets the fields that all flow nodes share, and the graph for facts about other nodes. */
@@ -95,6 +95,7 @@ export function readNode(context: ReadContext, draft: NodeDraft, graph: GraphDra
     incoming: draft.incoming,
     outgoing: draft.outgoing,
     ...auditOf(draft, graph),
+    ...readIntended(draft.element),
   };
   const read: NodeReader = readers[kind];
   return read(context, draft, { node, graph });

@@ -156,6 +156,11 @@ export function readAudit(element: XmlElement): boolean | null {
   return audit === null ? null : attributeOf(audit, 'payload') === 'true';
 }
 
+export function readIntended(element: XmlElement): { readonly intended?: readonly string[] } {
+  const intended = qChildren(element, 'intended').map((mark) => attributeOf(mark, 'finding') ?? '');
+  return intended.length === 0 ? {} : { intended };
+}
+
 export function readOutputVariable(element: XmlElement): string | null {
   const output = qChild(element, 'output');
   return output === null ? null : attributeOf(output, 'variable');

@@ -21,7 +21,7 @@ import { BuiltRoots } from './roots.ts';
 import type { Path } from './scope.ts';
 import { joined, nodeOf, type Outcome, type Site } from './site.ts';
 import { builders, openSite, type Builders } from './steps.ts';
-import { aliasesOf, auditOf, signatureOf, variablesOf } from './vocabulary.ts';
+import { aliasesOf, auditOf, intendedOf, signatureOf, variablesOf } from './vocabulary.ts';
 
 /** Builds the BPMN document. Errors in the sequence of steps are added to `findings`, and a document is still returned. */
 export function buildDocument(flow: Flow, findings: Finding[], byVerb: Builders = builders): XmlDocument {
@@ -55,6 +55,7 @@ function buildProcess(site: Site, flow: Flow): XmlElement {
     ...signatureOf(make, flow),
     ...variablesOf(make, flow.variables),
     ...auditOf(make, flow.audit),
+    ...intendedOf(make, flow.intended),
   ];
   const at = flow.variables[0]?.name ?? flow.audit ?? generated(flow.place);
   const extensions = inside.length === 0 ? [] : [make.bpmn('extensionElements', at, {}, inside)];

@@ -9,9 +9,9 @@
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import type { Audit } from '../flow.ts';
+import type { Audit, Intended } from '../flow.ts';
 import { generated, type BuildContext } from './context.ts';
-import { auditOf } from './vocabulary.ts';
+import { auditOf, intendedOf } from './vocabulary.ts';
 
 /** An outgoing sequence flow that has no target yet. */
 export interface Path {
@@ -40,6 +40,7 @@ export interface NodeParts {
   readonly extensions?: readonly XmlElement[];
   readonly children?: readonly XmlElement[];
   readonly audit?: Audit;
+  readonly intended?: Intended;
 }
 
 export class ScopeDraft {
@@ -78,11 +79,11 @@ export class ScopeDraft {
     return [...this.#nodes.map((node) => this.#element(node)), ...flows, ...this.#artifacts];
   }
 
-  #element({ kind, id, name, place, attributes, audit, ...parts }: NodeParts): XmlElement {
+  #element({ kind, id, name, place, attributes, audit, intended, ...parts }: NodeParts): XmlElement {
     const { make } = this.#context;
     const { extensions = [], children = [] } = parts;
     const at = generated(place);
-    const all = [...extensions, ...auditOf(make, audit)];
+    const all = [...extensions, ...auditOf(make, audit), ...intendedOf(make, intended)];
     const inside = all.length === 0 ? [] : [make.bpmn('extensionElements', at, {}, all)];
     const own = { id, name, ...attributes, default: this.#defaults.get(id.text) ?? null };
     return make.bpmn(kind, at, own, [...inside, ...children]);

@@ -2,7 +2,7 @@
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import type { Audit, Step, Steps, Verb } from '../flow.ts';
+import type { Audit, Intended, Step, Steps, Verb } from '../flow.ts';
 import { generated, type BuildContext } from './context.ts';
 import type { NodeParts, Path, ScopeDraft } from './scope.ts';
 
@@ -31,13 +31,26 @@ export interface Owner {
   readonly name: Written | null;
   readonly place: PlaceSource;
   readonly audit?: Audit;
+  readonly intended?: Intended;
 }
 
 export type NodeExtras = Pick<NodeParts, 'attributes' | 'extensions' | 'children'>;
 
 /** Describes the flow node that represents a step. */
-export function nodeOf({ id, name, place, audit }: Owner, kind: string, extras: NodeExtras = {}): NodeParts {
-  return { kind, id, name, place, ...(audit === undefined ? {} : { audit }), ...extras };
+export function nodeOf(
+  { id, name, place, audit, intended }: Owner,
+  kind: string,
+  extras: NodeExtras = {},
+): NodeParts {
+  return {
+    kind,
+    id,
+    name,
+    place,
+    ...(audit === undefined ? {} : { audit }),
+    ...(intended && { intended }),
+    ...extras,
+  };
 }
 
 /** Describes an additional flow node of a step. `what` names it in messages, such as `the join`. */

@@ -5,6 +5,7 @@ import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type {
   Audit,
+  Intended,
   Flow,
   FlowAlias,
   FlowMessage,
@@ -46,6 +47,10 @@ export function variablesOf(make: ElementMaker, variables: readonly FlowVariable
 
 export function auditOf(make: ElementMaker, audit: Audit | undefined): readonly XmlElement[] {
   return audit === undefined ? [] : [make.q('audit', audit, { payload: audit })];
+}
+
+export function intendedOf(make: ElementMaker, intended: Intended = []): readonly XmlElement[] {
+  return intended.map((finding) => make.q('intended', finding, { finding }));
 }
 
 export function sourceOf(make: ElementMaker, source: FlowSource): XmlElement {

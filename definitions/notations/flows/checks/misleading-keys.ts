@@ -1,4 +1,4 @@
-/** Gives advice about keys that are accepted, but do not do what they look like. Each finding gives the form that does. */
+/** Reports keys that are accepted, but do not do what they look like. Each finding gives the form that does. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { asAdvice } from '../../../advice.ts';
 import { shown } from '../../../data/xml/shown.ts';
@@ -8,25 +8,22 @@ import { allIn } from '../flow-parts.ts';
 import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger } from '../flow.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
-type Note = readonly [at: { readonly place: PlaceSource }, message: string];
+type Note = readonly [at: { readonly place: PlaceSource }, message: string, isProof?: boolean];
 
 export function checkMisleadingKeys(flow: Flow, processes: Processes): readonly Finding[] {
   const steps = allIn(flow.steps);
-  const adviceAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
-    [...notes].map(([at, message]) =>
-      asAdvice({
-        code: 'SUTRA.FLOWS.KEY_MISLEADING',
-        severity: 'warning',
-        message,
-        place: { ...at.place(), elementId },
-      }),
-    );
+  const findingsAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
+    [...notes].map(([at, message, isProof = false]) => {
+      const place = { ...at.place(), elementId };
+      const finding: Finding = { code: 'SUTRA.FLOWS.KEY_MISLEADING', severity: 'warning', message, place };
+      return isProof ? finding : asAdvice(finding);
+    });
   return [
     ...flow.starts.flatMap(({ id, trigger }) =>
-      trigger?.kind === 'message' ? adviceAt(id.text, checkSource(trigger.source)) : [],
+      trigger?.kind === 'message' ? findingsAt(id.text, checkSource(trigger.source)) : [],
     ),
     ...steps.flatMap((step) =>
-      adviceAt(step.id.text, [...checkBlankKeys(step, processes), ...checkStep(step)]),
+      findingsAt(step.id.text, [...checkBlankKeys(step, processes), ...checkStep(step)]),
     ),
   ];
 }
@@ -35,7 +32,8 @@ function* checkBlankKeys(step: Step, processes: Processes): Generator<Note> {
   for (const key of step.blankKeys ?? []) {
     if (key.text === 'input') {
       const effect = effectOfEmptyInput(step, processes);
-      if (effect !== null) yield [key, `input: {} ${effect}`];
+      // A call gives the variables to another program, although its author has asked for none.
+      if (effect !== null) yield [key, `input: {} ${effect}`, step.verb === 'call'];
     } else if (key.text === 'terminate') {
       yield [
         key,

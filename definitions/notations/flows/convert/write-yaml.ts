@@ -11,7 +11,6 @@ import { allIn } from '../flow-parts.ts';
 import { TIMER_KEYS, type FlowInput } from '../flow.ts';
 import type {
   EndStep,
-  Audit,
   Flow,
   FlowAlias,
   FlowMessage,
@@ -25,6 +24,7 @@ import type {
   Pair,
   Start,
   Step,
+  StepBase,
   Steps,
   Trigger,
   TryStep,
@@ -86,7 +86,7 @@ class FlowWriter {
     return mapping(
       ['id', flow.id.text],
       ['name', text(flow.name)],
-      ['audit', audit(flow.audit)],
+      ...commonEntries(flow),
       ...signatureEntries(flow),
       ['variables', flow.variables.length === 0 ? undefined : new Map(flow.variables.map(variable))],
       ['steps', [...(start === null ? [] : [start]), ...this.#steps(flow.steps)]],
@@ -100,7 +100,7 @@ class FlowWriter {
     const beside = (start: Start): readonly Entry[] => [
       ['id', this.#ids.ofStart(start) ?? undefined],
       ['name', text(start.name)],
-      ['audit', audit(start.audit)],
+      ...commonEntries(start),
     ];
     if (second !== undefined) {
       return mapping(['start', starts.map((start) => named(startEntries(start), beside(start)))]);
@@ -121,11 +121,7 @@ class FlowWriter {
     if (first === undefined) return verb;
     const id = this.#ids.ofStep(step) ?? undefined;
     const name = isExit(step) || step.verb === 'user-task' ? undefined : text(step.name);
-    const base: readonly Entry[] = [
-      ['id', id],
-      ['name', name],
-      ['audit', audit(step.audit)],
-    ];
+    const base: readonly Entry[] = [['id', id], ['name', name], ...commonEntries(step)];
     // If the verb's value is a list, the id and name go first, where a reader will see them.
     const entries = hasList(first[1])
       ? mapping(...base, first, ...options)
@@ -182,7 +178,7 @@ class FlowWriter {
             [
               ['id', this.#ids.ofAlternative(alternative) ?? undefined],
               ['name', text(alternative.name)],
-              ['audit', audit(alternative.audit)],
+              ...commonEntries(alternative),
             ],
           ),
         ),
@@ -287,7 +283,7 @@ class FlowWriter {
         mapping(
           ['id', this.#ids.ofHandler(id.text, handler) ?? undefined],
           ['name', text(handler.name)],
-          ['audit', audit(handler.audit)],
+          ...commonEntries(handler),
           ...handlerEntries(handler),
           ['steps', this.#stepsIfAny(handler.steps)],
         ),
@@ -340,8 +336,12 @@ function triggerLayout([first, ...others]: readonly Entry[]): {
       : { main: mapping(first, ...others), options: [] };
 }
 
-function audit(written: Audit | undefined): boolean | undefined {
-  return written === undefined ? undefined : written.text === 'true';
+function commonEntries({ audit, intended = [] }: Pick<StepBase, 'audit' | 'intended'>): readonly Entry[] {
+  const marks = intended.map((mark) => mark.text);
+  return [
+    ['audit', audit === undefined ? undefined : audit.text === 'true'],
+    ['intended', marks.length > 1 ? marks : marks[0]],
+  ];
 }
 
 function named([first, ...others]: readonly Entry[], base: readonly Entry[]): Yaml {

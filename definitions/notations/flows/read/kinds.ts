@@ -3,14 +3,15 @@ import { isXmlName } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { FeelSyntaxError } from '../../../feel.ts';
+import { MARKS } from '../../../model/intended.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueProblem } from '../../bpmn/q-values.ts';
 import { sharedExpression } from '../../bpmn/shared-parts.ts';
-import type { Kind as YamlKind } from '../../yaml/kinds.ts';
+import { either, listOf, mapped, named, type Kind as YamlKind } from '../../yaml/kinds.ts';
 import { flag, indexOf } from '../../yaml/scalars.ts';
 import { NamedSchema, type Schema } from '../../yaml/schema.ts';
 import type { YamlValue } from '../../yaml/value.ts';
-import type { Start, Steps } from '../flow.ts';
+import type { Intended, Start, Steps } from '../flow.ts';
 
 /** The steps of a file. */
 export interface TopSteps {
@@ -122,6 +123,15 @@ export function choice(...allowed: readonly string[]): Kind<Written> {
     },
   };
 }
+
+const mark = named('finding', choice(...MARKS));
+
+/** Reads the name of one finding, or a list of them. */
+export const intended: Kind<Intended> = either(
+  (value) => !value.isList,
+  mapped(mark, (one) => [one]),
+  listOf(mark, (_, list) => list.what),
+);
 
 export const id: Kind<Written> = {
   what: 'an id',

@@ -59,6 +59,7 @@ function readRoot(file: YamlFile, root: YamlMapping): Flow | null {
     name: values.name,
     place: root.place,
     ...(values.audit === null ? {} : { audit: values.audit }),
+    ...(values.intended && { intended: values.intended }),
     ...(values.inputs && { inputs: values.inputs }),
     ...(values.result && { result: values.result }),
     variables: values.variables ?? [],

@@ -14,9 +14,9 @@ import { described, type NamedSchema, type Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 import type { Step } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
-import { id, name, writtenFlag, type Kind, type StepsReader } from './kinds.ts';
+import { id, intended, name, writtenFlag, type Kind, type StepsReader } from './kinds.ts';
 
-export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit'>;
+export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit' | 'intended'>;
 
 export interface VerbRow {
   /** The verb's description in the JSON Schema, which editors show. */
@@ -37,6 +37,7 @@ export const baseFields = {
   ),
   name: optional(name, 'A display name.'),
   audit: optional(writtenFlag, 'Whether the history records the payloads of this step.'),
+  intended: optional(intended, 'The errors of lint that you mean, at this step and inside it.'),
 } as const;
 
 export const BASE_KEYS: readonly string[] = Object.keys(baseFields);
@@ -45,6 +46,7 @@ export const BASE_KEYS: readonly string[] = Object.keys(baseFields);
 export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
   const given = readOptional(mapping, 'id', id, reader);
   const audit = readOptional(mapping, 'audit', writtenFlag, reader);
+  const marks = readOptional(mapping, 'intended', intended, reader);
   const blankKeys = mapping.entries
     .filter(
       ({ key, value }) =>
@@ -57,6 +59,7 @@ export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
     name: readOptional(mapping, 'name', name, reader),
     place: mapping.place,
     ...(audit === null ? {} : { audit }),
+    ...(marks === null ? {} : { intended: marks }),
     ...(blankKeys.length > 0 && { blankKeys }),
   };
 }
@@ -64,12 +67,12 @@ export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
 /** An author may try to turn off the defaults of these keys (checks/misleading-keys.ts). */
 const KEYS_WITH_DEFAULTS = ['input', 'terminate'];
 
-function readOptional(
+function readOptional<Value>(
   mapping: YamlMapping,
   key: string,
-  kind: Kind<Written>,
+  kind: Kind<Value>,
   reader: StepsReader,
-): Written | null {
+): Value | null {
   const value = mapping.get(key);
   return value === null ? null : kind.read(value, reader);
 }
@@ -192,6 +195,7 @@ export function stepSchema(
       id: described(baseFields.id.kind.schema, baseFields.id.about),
       name: described(baseFields.name.kind.schema, baseFields.name.about),
       audit: described(baseFields.audit.kind.schema, baseFields.audit.about),
+      intended: described(baseFields.intended.kind.schema, baseFields.intended.about),
       ...Object(schema['properties']),
     },
     required: [verbKey, ...requiredOf(options)],

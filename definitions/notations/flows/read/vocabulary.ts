@@ -8,7 +8,7 @@ import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
 import type { FlowInput, FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';
-import { id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
+import { id, intended, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
 import { entriesOf, pairs, shortOr } from './lists.ts';
 import { breakVerb, choose, forEach, next, parallel, repeat, rethrow } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
@@ -101,6 +101,7 @@ export const flowForm = {
       writtenFlag,
       'Whether the history records the payloads of all steps, unless a step turns that off.',
     ),
+    intended: optional(intended, 'The errors of lint that you mean, anywhere in the flow.'),
     inputs: optional(
       inputs,
       'The variables that the flow takes, each with its type, as in `amount: number`. It gets no others. A caller can undo the steps of a flow only if it has this key.',

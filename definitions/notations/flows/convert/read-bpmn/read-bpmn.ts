@@ -27,7 +27,7 @@ import { noteChanges } from './notes.ts';
 import { checkPathEnds } from './path-ends.ts';
 import { readFlowSignature } from './q.ts';
 import { readProcessSteps } from './scope.ts';
-import { attribute, auditIn, refuse, required, type BpmnSource } from './source.ts';
+import { attribute, commonOptionsIn, refuse, required, type BpmnSource } from './source.ts';
 
 export interface BpmnReading {
   /** One flow for each executable process that could be converted. */
@@ -93,7 +93,7 @@ function readProcess(source: BpmnSource, process: XmlElement): Flow | null {
         id: required(source, process, 'id'),
         name: filled(attribute(source, process, 'name')),
         place: () => source.context.document.placeOf(process),
-        ...auditIn(source, process),
+        ...commonOptionsIn(source, process),
         ...readFlowSignature(source, process),
         variables: readVariables(source, process),
         ...read,

@@ -9,10 +9,10 @@ import {
 } from '../../../../data/xml/source-text.ts';
 import type { GraphDraft, NodeDraft } from '../../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../../bpmn/namespaces.ts';
-import { bpmnChildren, label, qChild, type ReadContext } from '../../../bpmn/read/context.ts';
+import { bpmnChildren, label, qChild, qChildren, type ReadContext } from '../../../bpmn/read/context.ts';
 import type { Report } from '../../../bpmn/report.ts';
 import type { FlowCode } from '../../codes.ts';
-import type { Audit, StepBase } from '../../flow.ts';
+import type { StepBase } from '../../flow.ts';
 
 /** One process of a file while it becomes a flow. */
 export interface BpmnSource {
@@ -37,14 +37,21 @@ export function headOf(source: BpmnSource, { element }: NodeDraft): StepBase {
     isIdGiven: true,
     name: filled(attribute(source, element, 'name')),
     place: () => document.placeOf(element),
-    ...auditIn(source, element),
+    ...commonOptionsIn(source, element),
   };
 }
 
-/** Reads the element's `q:audit` as a step's `audit` option. */
-export function auditIn(source: BpmnSource, element: XmlElement): { readonly audit?: Audit } {
+/** Reads the element's `q:audit` and `q:intended`, which a flow and each of its steps can have. */
+export function commonOptionsIn(
+  source: BpmnSource,
+  element: XmlElement,
+): Pick<StepBase, 'audit' | 'intended'> {
   const audit = qChild(element, 'audit');
-  return audit === null ? {} : { audit: required(source, audit, 'payload') };
+  const intended = qChildren(element, 'intended').map((mark) => required(source, mark, 'finding'));
+  return {
+    ...(audit !== null && { audit: required(source, audit, 'payload') }),
+    ...(intended.length > 0 && { intended }),
+  };
 }
 
 /** An attribute without a namespace; null when it is absent. */
@@ -125,8 +132,8 @@ function refuseUnsupportedQ(
 ): null[] {
   return extensions.children.flatMap((child) => {
     if (child.namespace !== Q_NAMESPACE) return [];
-    // Every step supports `q:audit`, and it has no effect elsewhere, such as on the start event of a block.
-    if (child.localName === 'audit') return [];
+    // Every step supports these two, and they have no effect elsewhere, such as on the start event of a block.
+    if (child.localName === 'audit' || child.localName === 'intended') return [];
     const attributes = Object.hasOwn(supported, child.localName) ? supported[child.localName] : undefined;
     if (attributes === undefined) {
       const message = `${label(owner)} has q:${child.localName}, for which this step of a flow has no option; take it out first`;

@@ -15,6 +15,7 @@ const BY_KIND = {
   expression: '=known.any',
   constant: '=known.any',
   duration: 'PT7M',
+  finding: 'TRANSIENT_LOST',
   id: 'given-id',
   'media-type': 'text/html',
   schema: 'urn:answer',
