@@ -13,7 +13,7 @@ const FILES = [
   { path: 'package.yaml', text: 'labels: { tenant: bench, module: follow, version: 1.0.0 }' },
   { path: 'channels.yaml', text: 'channels: [{ name: speak, transport: pull }]' },
   { path: 'flows/idle.yaml', text: 'steps: [wait: { timer: P1D }]' },
-  { path: 'flows/speak.yaml', text: 'steps: [{ call: speak, input: {} }]' },
+  { path: 'flows/speak.yaml', text: 'steps: [{ call: speak, input: none }]' },
 ];
 const CONCURRENT_STARTS = 50;
 /** The engine polls a stream often for two seconds after its last event. */

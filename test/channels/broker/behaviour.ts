@@ -317,7 +317,7 @@ function brokerRules(stage: Stage): void {
     const [first] = replicas;
     const keys = { 'ack-mode': 'on-complete', buffer: 'PT1H', 'dedup-key': '=payload.key' };
     const steps = [
-      { wait: 'in', alias: { order: { expression: '="A"', message: '=payload.id' } } },
+      { wait: 'in', intended: 'ALIAS_CONSTANT', alias: { order: { expression: '="A"', message: '=payload.id' } } },
       { reply: '=payload.id' },
     ];
     const files = filesOf('again', { in: { ...end.channel('again-in', 'inbound'), ...keys } }, steps);

@@ -7,7 +7,7 @@ import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 
-const FLOW = 'steps: [{ call: pack, id: pack, input: {} }]';
+const FLOW = 'steps: [{ call: pack, id: pack, input: none }]';
 
 for (const target of anyDatabase())
   test(`a deployment's files are downloaded, edited and sent back, on ${target.name}`, async (t) => {

@@ -20,7 +20,7 @@ describe('sutra lint', { concurrency: 2 }, () => {
           'name: work, transport: pull',
           'name: work, transport: pull, task: { lock-duration: PT10M }',
         ) ?? '',
-      '../advised.yaml': 'steps: [{ call: work, input: {} }]',
+      '../advised.yaml': 'steps: [{ call: work, retry: { attempts: 1, delay: PT1S } }]',
       'notes.txt': '',
       'todo.txt': '',
       'sutra.yaml': 'sutra: { external-task: { default-lock-duration: PT1M, max-lock-duration: PT5M } }',

@@ -13,7 +13,7 @@ const FILES = {
     - { call: mail, input: none }
     - set: { isLate: '=bill.parts[1].due < today()' }`,
   'flows/parcel.yaml': 'steps: [{ call: ship, id: ship, input: none }]',
-  'flows/order.yaml': 'steps: [{ for-each: sum, in: =sums, steps: [{ flow: check, input: { sum: =sum } }] }]',
+  'flows/order.yaml': 'steps: [{ for-each: sum, in: =sums, steps: [{ flow: check, input: { sum: =sum }, intended: INPUT_MISSING }] }]',
   'flows/check.yaml': `steps: [{ id: gate, choose: [{ when: '=sum > limit + margin', steps: [end] }] }]`,
 };
 

@@ -181,7 +181,7 @@ for (const target of anyDatabase())
 
     it('tells the tasks, incidents and failures of two calls apart', async () => {
       const review =
-        '{ call: stuck-shop, id: book, input: {}, output: paid }, { id: sum, set: { total: =paid.a * 2 } }';
+        '{ call: stuck-shop, id: book, input: none, output: paid }, { id: sum, set: { total: =paid.a * 2 } }';
       const { start } = await shop('stuck', { order: TWICE, review });
       const instanceId = await start();
       const { tasks } = await list('external-tasks', { elementId: 'left > book' });

@@ -14,7 +14,7 @@ const SHOP = {
   'package.yaml': 'labels: { tenant: acme, module: shop, version: "1" }',
   'channels.yaml': 'channels: [{ name: work, transport: pull }]',
   'flows/order.yaml': `variables: { customerId: { subject-key: true } }
-steps: [{ call: work, id: first, input: {}, merge: true }, { call: work, id: second, input: {}, merge: true }]`,
+steps: [{ call: work, id: first, merge: true }, { call: work, id: second, merge: true }]`,
   'flows/audited.yaml': 'audit: true\nsteps: [{ call: work }]',
 };
 

@@ -18,13 +18,13 @@ const FLOW = `variables: { pin: { sensitive: true } }
 steps:
   - parallel:
       all:
-        - [{ call: NAME-pack, id: pack, input: {} }]
+        - [{ call: NAME-pack, id: pack, input: none }]
         - [{ wait: { channel: paid, alias: { order: { expression: order, message: payload.order } } }, id: payment }]
         - [{ wait: { timer: P1D }, id: cool-off }]
         - [{ wait: { signal: NAME-go }, id: go }]
     id: all
   - { wait: { channel: noted, alias: { note: { expression: order, message: payload.order } } }, id: note }
-  - { call: NAME-ship, id: ship, input: {} }
+  - { call: NAME-ship, id: ship, input: none }
 `;
 
 const shop = (name, { tenant = 'default', version = '1', flow = FLOW, channels = '' } = {}) => ({
@@ -193,8 +193,8 @@ for (const target of testDatabases())
     });
 
     test('the caller of a flow that does not compile is held too, and a failed instance stays failed', async () => {
-      const id = await engine.deploy(shop('inner', { flow: 'steps: [{ call: NAME-pack, input: {} }]' }));
-      const flow = `steps: [{ parallel: { all: [[{ flow: inner }], [{ call: NAME-pack, input: {} }, { fail: NO }]] } }]`;
+      const id = await engine.deploy(shop('inner', { flow: 'steps: [{ call: NAME-pack, input: none }]' }));
+      const flow = `steps: [{ parallel: { all: [[{ flow: inner }], [{ call: NAME-pack, input: none }, { fail: NO }]] } }]`;
       await engine.deploy(shop('outer', { flow }));
       const failedId = await begin(engine, 'outer');
       await engine.complete(await engine.fetchTask('outer-pack'), {});
@@ -206,7 +206,7 @@ for (const target of testDatabases())
       assert.deepEqual(outcome(await engine.complete(task, {})), [503, UNREADABLE]);
       assert.deepEqual(outcome(await engine.post('/sutra/processes/inner/start', {})), [503, UNREADABLE]);
 
-      await repair(engine, id, shop('inner', { flow: 'steps: [{ call: NAME-pack, input: {} }]' }));
+      await repair(engine, id, shop('inner', { flow: 'steps: [{ call: NAME-pack, input: none }]' }));
       assert.equal((await incidentsOf(engine, failedId)).length, 1);
       const tasks = await engine.fetchTasks('inner-pack', { maxTasks: 5 });
       assert.deepEqual(
@@ -217,7 +217,7 @@ for (const target of testDatabases())
 
     test('a run of a wide loop that does not fit holds its instance', async () => {
       const loop = (step) => ({
-        flow: `steps: [{ for-each: n, in: '=for i in 1..120 return i', id: each, steps: [{ call: NAME-pack, id: ${step}, input: {} }] }]`,
+        flow: `steps: [{ for-each: n, in: '=for i in 1..120 return i', id: each, steps: [{ call: NAME-pack, id: ${step}, input: none }] }]`,
       });
       const id = await engine.deploy(shop('wide', loop('pack')));
       const instanceId = await begin(engine, 'wide');
@@ -238,7 +238,7 @@ for (const target of testDatabases())
       t.after(() => bank.close().closeAllConnections());
       const channels = `  - { name: bank, transport: http, direction: outbound, bind: 'http://127.0.0.1:${bank.address().port}/' }`;
       const files = (step) =>
-        shop('pay', { channels, flow: `steps: [{ call: bank, id: ${step}, input: {} }]` });
+        shop('pay', { channels, flow: `steps: [{ call: bank, id: ${step}, input: none }]` });
       const id = await engine.deploy(files('charge'));
       const instanceId = await begin(engine, 'pay');
       const rowOf = () => table(engine, 'outbox').where({ instance_id: instanceId }).first();
@@ -305,7 +305,7 @@ for (const target of postgresqlOnly())
     const files = (step, tenant = 'acme') =>
       shop('shop', {
         tenant,
-        flow: `variables: { pin: { sensitive: true } }\nsteps: [{ call: NAME-pack, id: ${step}, input: {} }]`,
+        flow: `variables: { pin: { sensitive: true } }\nsteps: [{ call: NAME-pack, id: ${step}, input: none }]`,
       });
     const id = await first.deploy(files('pack'));
     await first.deploy(files('pack', 'other'));

@@ -33,7 +33,7 @@ const shipping = (version, { module = 'shipping', ...files } = {}) => ({
   - { name: bill, transport: pull }`,
   [`flows/${module}.yaml`]: JSON.stringify({
     steps: [
-      { call: 'weigh', input: {}, output: 'parcel' },
+      { call: 'weigh', output: 'parcel' },
       { decide: 'tariff', input: { zone: '=parcel.zone' }, output: 'price' },
       { render: 'label.txt.hbs', output: 'label' },
       { call: 'bill', input: { price: '=price', label: '=label' } },

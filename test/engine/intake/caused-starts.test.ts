@@ -151,7 +151,7 @@ for (const target of postgresqlOnly()) {
         packageOf({
           order: `{ for-each: n, in: '=["a", "b"]', one-by-one: true, steps: [{ call: ask, input: none }, { send: queued, body: '={at: n}' }] }`,
           single: `{ start: queued, variable: got, alias: ${alias} }, ${pay('single', 'got.at')},
-            { choose: [{ when: =got.at = "never", steps: [{ wait: queued, alias: ${alias} }] }] }`,
+            { choose: [{ when: =got.at = "never", steps: [{ wait: queued, alias: ${alias}, intended: ALIAS_CONSTANT }] }] }`,
         }),
       );
       await first.post('/sutra/processes/order/start', {});

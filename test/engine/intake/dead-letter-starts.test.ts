@@ -10,7 +10,7 @@ import { flows, packageFiles } from '../../support/packages.ts';
 /** Waits under a value that only one instance may have: a second start is refused until the first is gone. */
 const waits = (value: string): string =>
   `<receiveTask id="wait"><extensionElements><q:source channel="asked"/>
-    <q:alias name="what" expression='${value}' unique="true"/></extensionElements></receiveTask><endEvent id="end"/>
+    <q:alias name="what" expression='${value}' unique="true"/><q:intended finding="ALIAS_CONSTANT"/></extensionElements></receiveTask><endEvent id="end"/>
     ${flows('start -> wait', 'wait -> end')}`;
 
 function stockPackage(version: string, hasStarts = true): Record<string, string> {

@@ -18,7 +18,7 @@ function filesOf(tenant: string): Record<string, string> {
   - { name: paid, transport: local }`,
     'schemas/pay/default.json': JSON.stringify({ type: 'object', required: ['amount'] }),
     'flows/pay.yaml': 'steps: [{ start: pay }]',
-    'flows/parcel.yaml': 'steps: [{ wait: move, merge: true }]',
+    'flows/parcel.yaml': 'steps: [{ wait: move, merge: true, intended: WAIT_HIDDEN_BY_START }]',
     'flows/bill.yaml': 'steps: [{ wait: paid, alias: { ref: { expression: =ref, message: =payload.ref } } }]',
     'flows/stray.yaml': 'steps: [{ start: move, merge: true }]',
   };

@@ -163,7 +163,7 @@ steps: [{ set: { card: =given } }]`,
         'channels.yaml': `channels: [{ name: told, transport: http, bind: POST /${tenant}/told, ack-mode: on-persist }]`,
         'flows/ask.yaml': flow,
       });
-    const RECEIVE = `{ wait: told, variable: told, alias: { ref: '="r"' } }`;
+    const RECEIVE = `{ wait: told, variable: told, alias: { ref: '="r"' }, intended: ALIAS_CONSTANT }`;
 
     /** Sends a code to a waiting instance, and returns the codes of a true and a false repeat. */
     async function tell(tenant) {
@@ -235,7 +235,7 @@ steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-
     });
 
     it("leaves out a secret over which a wait's turn may merge its own signal", async () => {
-      const wait = `{ wait: pay, merge: true, alias: { ref: '="r"' } }`;
+      const wait = `{ wait: pay, merge: true, alias: { ref: '="r"' }, intended: ALIAS_CONSTANT }`;
       const channels = ['open', 'pay'].map(
         (name) => `{ name: ${name}, transport: http, bind: POST /waited/${name}, ack-mode: on-persist }`,
       );

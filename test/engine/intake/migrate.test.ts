@@ -198,7 +198,7 @@ for (const target of testDatabases()) {
         `<startEvent id="start"/><parallelGateway id="fork"/>
          <intermediateCatchEvent id="${pause}"><timerEventDefinition id="t"><timeDuration>PT1.5S</timeDuration></timerEventDefinition></intermediateCatchEvent>
          <receiveTask id="${wait}"><extensionElements><q:source channel="kept-paid" name="payment"/><q:alias name="order" expression="if payment = null then order else payment.order" unique="true"/></extensionElements></receiveTask>
-         <userTask id="ship"/><endEvent id="end"/>
+         <userTask id="ship"><extensionElements><q:intended finding="PATHS_NOT_JOINED"/></extensionElements></userTask><endEvent id="end"/>
          ${flows('start -> fork', `fork -> ${pause}`, `${pause} -> ship`, `fork -> ${wait}`, `${wait} -> ship`, 'ship -> end')}`;
       const channels =
         '  - { name: kept-paid, transport: http, bind: "POST /channels/kept-paid", ack-mode: on-persist }';

@@ -154,7 +154,7 @@ it('finds the clock in a decision, in a request and in a flow that is started', 
       'rules/day.dmn': `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" name="d" namespace="d">
         <decision id="day" name="day"><literalExpression><text>${day}</text></literalExpression></decision></definitions>`,
     }),
-    '{ wait: { timer: P1D } }, { call: bank, input: {} }': (day) => ({
+    '{ wait: { timer: P1D } }, { call: bank }': (day) => ({
       'channels.yaml': `channels: [{ name: bank, transport: http, bind: "https://bank.invalid", request: { method: POST, body: "={ day: ${day} }" } }]`,
     }),
     '{ send: next, body: "={}" }': (day) => ({
@@ -342,7 +342,7 @@ for (const target of testDatabases()) {
 
     it('leaves a refused time to its dead letter, whose replay counts as its run', async () => {
       const kind = KINDS['timer-start'];
-      const alias = 'alias: { only: { expression: =1, unique: true } }';
+      const alias = 'alias: { only: { expression: =1, unique: true } }, intended: ALIAS_CONSTANT';
       await deploy(admin, 'refused', null, {
         ...files('refused', '{ start: { timer: R2/PT1S } }', `{ wait: knock, ${alias} }`),
         'channels.yaml': 'channels: [{ name: knock, transport: http }]',

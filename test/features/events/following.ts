@@ -12,22 +12,22 @@ export const CHAT = {
   'channels.yaml': channels,
   'flows/chat.yaml': `steps:
   - call: ask
-    input: {}
+    input: none
   - user-task: approve
   - flow: helper
-    input: {}
+    input: none
 `,
-  'flows/helper.yaml': 'steps:\n  - call: tool\n    input: {}\n',
-  'flows/once.yaml': 'steps:\n  - call: ask\n    input: {}\n',
-  'flows/timed.yaml': 'steps:\n  - call: ask\n    input: {}\n    timeout: PT1M\n',
+  'flows/helper.yaml': 'steps:\n  - call: tool\n    input: none\n',
+  'flows/once.yaml': 'steps:\n  - call: ask\n    input: none\n',
+  'flows/timed.yaml': 'steps:\n  - call: ask\n    input: none\n    timeout: PT1M\n',
   'flows/many.yaml': `steps:
   - for-each: item
     in: =items
     steps:
       - call: ask
-        input: {}
+        input: none
       - flow: helper
-        input: {}
+        input: none
 `,
 };
 

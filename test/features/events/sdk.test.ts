@@ -14,7 +14,7 @@ import { principalWith, startSecured } from '../../support/principals.ts';
 import { CHAT, valuesIn } from './following.ts';
 
 const [target] = anyDatabase();
-const REGISTERED = { 'flows/local.yaml': 'steps:\n  - call: registered:speak\n    input: {}\n' };
+const REGISTERED = { 'flows/local.yaml': 'steps:\n  - call: registered:speak\n    input: none\n' };
 const tokens = (count) => Array.from({ length: count }, (_, index) => `t${index} `);
 
 async function all(events) {

@@ -11,7 +11,7 @@ const channel = (name, more, path = name) =>
   `name: ${name}, transport: http, bind: 'POST /${path}', ack-mode: on-persist, ${more}`;
 const order = `steps:
   - { start: orders, variable: order }
-  - { wait: paid, alias: { id: '="A"' } }`;
+  - { wait: paid, alias: { id: '="A"' }, intended: ALIAS_CONSTANT }`;
 
 async function start(t) {
   const env = { TOKEN: 'token', SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };

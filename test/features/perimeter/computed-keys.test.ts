@@ -137,7 +137,7 @@ steps:
 });
 
 test('shows no quotation when there are more than it can remember, and other data until then', async () => {
-  const flow = `${SECRET}\nsteps: [{ set: { card: null } }, { call: many, input: {} }, { wait: { timer: P1D } }]`;
+  const flow = `${SECRET}\nsteps: [{ set: { card: null } }, { call: many }, { wait: { timer: P1D } }]`;
   await deploy('many', { many: flow });
   for (const [count, length, orderId] of [
     [500, 500, 'order-7'],

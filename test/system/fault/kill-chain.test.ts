@@ -10,7 +10,7 @@ import { killCount } from '../../support/kill-count.ts';
 import { programArguments } from '../../support/program.ts';
 import { startKillStage } from './kill-stage.ts';
 
-const remote = (id) => ({ call: '$a', id, input: {}, output: id });
+const remote = (id) => ({ call: '$a', id, output: id });
 const local = (id, n) => ({ call: 'registered:count', id, input: { n }, output: id });
 const STEPS = [remote('a'), remote('b'), local('c', 0), local('d', '=c'), remote('e')];
 const SENDERS = 8;
