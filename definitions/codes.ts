@@ -316,7 +316,7 @@ export const definitionsCodes = {
     'Compare the two versions yourself. If the change is safe, accept this code.',
   ),
   'SUTRA.CHANGE.WORK_REPEATED': mistake(
-    'A finding of a migration: a call, send or called flow that has run lies ahead of the instance, and may run again.',
+    'A finding of a migration or a repair: a call, send or called flow that has run lies ahead of the instance, and may run again.',
     'Leave the instance on its version. Or accept this code, and move the instance past that step.',
   ),
   'SUTRA.CHANGE.UNDO_LOST': mistake(

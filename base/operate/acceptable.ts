@@ -5,6 +5,7 @@
 
 export const MEANING_CHANGED = 'SUTRA.DEPLOYMENT.MEANING_CHANGED';
 export const SECRET_MISSING = 'SUTRA.DEPLOYMENT.SECRET_MISSING';
+export const WORK_REPEATED = 'SUTRA.CHANGE.WORK_REPEATED';
 
 /** A package conflicts with the work or the senders of another version. */
 export const CONFLICT_CODES: readonly string[] = [
@@ -22,8 +23,11 @@ export const RUNNING_SYSTEM_CODES: readonly string[] = [...CONFLICT_CODES, SECRE
 
 export const DEPLOYMENT_CODES: readonly string[] = [...RUNNING_SYSTEM_CODES, MEANING_CHANGED];
 
+/** A repair is a deployment whose instances get the new files at once. */
+export const REPAIR_CODES: readonly string[] = [...DEPLOYMENT_CODES, WORK_REPEATED];
+
 export const MIGRATION_CODES = [
-  'SUTRA.CHANGE.WORK_REPEATED',
+  WORK_REPEATED,
   'SUTRA.CHANGE.UNDO_LOST',
   'SUTRA.CHANGE.DATA_UNFIT',
   'SUTRA.CHANGE.CALL_IN_DOUBT',
@@ -32,10 +36,6 @@ export const MIGRATION_CODES = [
 ] as const;
 
 export type MigrationCode = (typeof MIGRATION_CODES)[number];
-
-export function isMigrationCode(code: unknown): code is MigrationCode {
-  return MIGRATION_CODES.some((each) => each === code);
-}
 
 /** Returns the end of a refusal's message. */
 export function howToAccept(codes: readonly string[]): string {

@@ -3,7 +3,7 @@ import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { Command } from 'commander';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { DEPLOYMENT_CODES } from '../../base/operate/acceptable.ts';
+import { REPAIR_CODES } from '../../base/operate/acceptable.ts';
 import { acceptOption } from '../client/accept-option.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
@@ -56,7 +56,7 @@ function repairCommand(): Command {
     .description('Replace the files that a deployment runs. Its instances go on with them, also held ones.')
     .argument('<deployment>', ID_HELP)
     .argument('<folder>', 'the folder with all its files')
-    .addOption(acceptOption(DEPLOYMENT_CODES))
+    .addOption(acceptOption(REPAIR_CODES))
     .action((id: string, folder: string, options: OperateOptions & UploadOptions) =>
       runAndShow(
         options,

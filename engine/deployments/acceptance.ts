@@ -1,11 +1,6 @@
 /** Refuses a change that may do harm, until whoever deploys it says that it is meant. */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
-import {
-  DEPLOYMENT_CODES,
-  howToAccept,
-  MEANING_CHANGED,
-  SECRET_MISSING,
-} from '../../base/operate/acceptable.ts';
+import { howToAccept, MEANING_CHANGED, REPAIR_CODES, SECRET_MISSING } from '../../base/operate/acceptable.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { textsInFlows } from '../../definitions/package/compile/flow-texts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -58,7 +53,7 @@ export function requireAccepted(
   accepted: readonly string[],
 ): void {
   const findings = warnings
-    .filter(({ code }) => DEPLOYMENT_CODES.includes(code) && !accepted.includes(code))
+    .filter(({ code }) => REPAIR_CODES.includes(code) && !accepted.includes(code))
     // In the original format, a channel that cannot connect stops only itself.
     .filter(({ code }) => code !== SECRET_MISSING || isOriginalFormat !== true)
     .map(({ code, message, place }): Finding => ({ code, severity: 'error', message, place }));

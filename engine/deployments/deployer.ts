@@ -113,9 +113,13 @@ export class Deployer {
     const { model, warnings } = await this.#check(files, folderName, parts, scope);
     const isKnown = await isDeploymentKnown(database, model.deploymentId);
     if (!isKnown) warnings.push(...(await changedMeanings(database, model)));
+    // A refusal that nobody can accept comes first.
+    if (isDryRun || !this.#isActive(model)) await this.#checkStorable(model);
     if (!this.#isActive(model)) requireAccepted(model, warnings, accepted);
     const services = await planServices(database, registry, model);
-    if (isDryRun) return this.#dryRun(model, [...warnings, ...foreseeServices(services)], !isKnown);
+    const identity = { deploymentId: model.deploymentId, ...model.identity };
+    if (isDryRun)
+      return { ...identity, isNew: !isKnown, warnings: [...warnings, ...foreseeServices(services)] };
     const storeTables = await prepareStores(database, this.#options.access, model);
     await noteEarlierTimers(database, (id) => registry.model(id), model, succession?.supersededIds ?? []);
     const triggersAt = startTriggersOf(model, restartedIds);
@@ -145,8 +149,8 @@ export class Deployer {
     this.#options.activated();
     await this.published();
     warnings.push(...(await this.#downWarnings(model)));
-    this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
-    return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
+    this.#options.log.info('deployed', { ...identity, isNew });
+    return { ...identity, isNew, warnings };
   }
 
   /** Reports what a deployed package lacks on this replica and, if it is active, its conflicts with the versions that still run. */
@@ -202,12 +206,11 @@ export class Deployer {
   }
 
   /** Refuses what storing the package would refuse, as far as that can be known without a write. */
-  async #dryRun(model: PackageModel, warnings: Finding[], isNew: boolean): Promise<Deployed> {
+  async #checkStorable(model: PackageModel): Promise<void> {
     const { database, registry, access } = this.#options;
     storeSetups(access, model);
     if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs(), []);
     await checkContracts(database, model, await activeBeside(registry, model));
-    return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
 
   #isActive({ deploymentId }: PackageModel): boolean {

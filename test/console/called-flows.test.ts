@@ -1,6 +1,7 @@
 /** An operator follows one claim through its called flows in a real browser. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { filesOf } from '../definitions/checks/changes/versions.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { sutraOrThrow } from '../support/command.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -99,6 +100,24 @@ for (const target of hasBrowser ? anyDatabase() : []) {
           [2, 2],
         ],
       );
+    });
+
+    it('migrates past a finding only once its box is ticked', async () => {
+      const [charge, pause] = [
+        { call: 'book', id: 'charge', input: 'none' },
+        { wait: { timer: 'P1D' }, id: 'pause' },
+      ];
+      const version = (...steps) => engine.deploy(filesOf({ module: 'twice', steps }));
+      await version(charge, pause);
+      const { instanceId } = (await engine.post('/sutra/processes/twice/start', {})).body;
+      await work(engine, 'book');
+      const targetId = await version(pause, charge);
+      await tab.go(`instances/${instanceId}`);
+      await tab.button('Migrate').click();
+      await tab.see(/charge has already run/);
+      await tab.page.getByLabel('Accept that finished work may run again').check();
+      await tab.confirm('Migrate');
+      assert.equal((await engine.instance(instanceId)).deploymentId, targetId);
     });
 
     it('says before a migration how many instances do not fit, and why', async () => {

@@ -1,17 +1,18 @@
 /** Warns of the calls, sends and called flows that an instance has done, and that only the new version has ahead of it. */
 import { destinationOf, sendsOf } from '../../../definitions/model/channel-uses.ts';
-import type { FlowNode } from '../../../definitions/model/model.ts';
-import { undoes, writeGraphOf } from '../../../definitions/model/variables/write-graph.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { undoes, writeGraphOf, type Point } from '../../../definitions/model/variables/write-graph.ts';
 import { channelOf } from '../calls/call-target.ts';
 import { namedCallees } from '../compensation/called-versions.ts';
 import { keyOf, ReachedProcesses, type Element } from '../compensation/reached-processes.ts';
 import type { Graph } from '../state/graph.ts';
 import type { Step } from '../state/step.ts';
 import { firstEntry } from './history-summary.ts';
+import { loopEdgesOf } from './loop-edges.ts';
 import { pointOf } from './missing-variables.ts';
 import { actsOutside, type Progress } from './notes/progress.ts';
 import { historyOf } from './read-history.ts';
-import { keyWarning, type MigrationWarning } from './reasons.ts';
+import { distinct, keyWarning, type MigrationWarning } from './reasons.ts';
 
 /** A step that acts outside the instance, in one version. */
 interface Work extends Element {
@@ -22,6 +23,9 @@ interface Work extends Element {
   readonly isInLaterCall: boolean;
 }
 
+/** What lies ahead either until the instance ends, or without another round of any loop. */
+type Horizon = 'instance' | 'round';
+
 const REMEDY = 'if it must not, leave the instance on its version, or move it past that step';
 
 /** @throws NeedsCalledDeployments, NeedsHistory */
@@ -30,7 +34,19 @@ export function repeatedWork(
   next: Step,
   processes: readonly Progress[],
 ): readonly MigrationWarning[] {
-  const [old, now] = [workOf(step), workOf(next)];
+  // Every step of a loop is ahead in both versions, so only the present round shows what has moved within it.
+  const horizons: readonly Horizon[] = ['instance', 'round'];
+  return distinct(
+    horizons.flatMap((horizon) => movedAhead(step, workOf(step, horizon), workOf(next, horizon), processes)),
+  );
+}
+
+function movedAhead(
+  step: Step,
+  old: ReadonlyMap<string, Work>,
+  now: ReadonlyMap<string, Work>,
+  processes: readonly Progress[],
+): readonly MigrationWarning[] {
   const formerOf = ({ graph, node }: Work): Work | undefined => {
     const progress = processes.find((each) => each.graph === graph);
     return old.get(keyOf(graph, progress?.oldIdOf(node.id) ?? node.id));
@@ -56,10 +72,10 @@ export function repeatedWork(
   });
 }
 
-function workOf(step: Step): ReadonlyMap<string, Work> {
+function workOf(step: Step, horizon: Horizon): ReadonlyMap<string, Work> {
   const processes = new ReachedProcesses(step);
   const running = new Set([...step.tokens.values()].map(({ scope }) => scope.graph));
-  const tests = new Map([...running].map((graph) => [graph.process.id, aheadTest(step, graph)]));
+  const tests = new Map([...running].map((graph) => [graph.process.id, aheadTest(step, graph, horizon)]));
   const elements = processes.elements.filter(({ graph, node }) => actsOutside(graph, node));
   const ahead = new Set(elements.filter(({ graph, node }) => tests.get(graph.process.id)?.(node.id)));
   const called = new Set([...ahead].flatMap((element) => [...processes.inside(element).keys()]));
@@ -75,15 +91,28 @@ function workOf(step: Step): ReadonlyMap<string, Work> {
   );
 }
 
-/** Undo steps are left out, because every token leads to them, and they lead on to every step that compensates. */
-function aheadTest({ tokens }: Step, graph: Graph): (id: string) => boolean {
-  const points = writeGraphOf(graph.process);
-  const undoing = new Set(
-    [...graph.process.nodes.values()].filter(undoes).map(({ id }) => points.at(id).entry),
-  );
+function aheadTest({ tokens }: Step, graph: Graph, horizon: Horizon): (id: string) => boolean {
   const own = [...tokens.values()].filter(({ scope }) => scope.graph === graph);
-  const reached = new Set(own.flatMap((token) => pointOf(points, token) ?? []));
-  for (const point of reached) for (const other of point.next) if (!undoing.has(other)) reached.add(other);
+  return aheadOf(
+    graph.process,
+    own.flatMap((token) => pointOf(writeGraphOf(graph.process), token) ?? []),
+    horizon,
+  );
+}
+
+/** Undo steps are left out, because every token leads to them, and they lead on to every step that compensates. */
+export function aheadOf(
+  process: ProcessDefinition,
+  starts: readonly Point[],
+  horizon: Horizon,
+): (id: string) => boolean {
+  const points = writeGraphOf(process);
+  const undoing = new Set([...process.nodes.values()].filter(undoes).map(({ id }) => points.at(id).entry));
+  const reached = new Set(starts);
+  const loopEdges = horizon === 'round' ? loopEdgesOf(process) : null;
+  for (const point of reached)
+    for (const other of point.next)
+      if (!undoing.has(other) && loopEdges?.get(point)?.includes(other) !== true) reached.add(other);
   return (id) => reached.has(points.at(id).entry);
 }
 

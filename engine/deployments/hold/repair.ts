@@ -4,7 +4,7 @@
  * P1 A repair changes nothing unless the files compile and pass the checks of a deployment.
  * P2 It never shows a variable that the deployment hides.
  * P3 It changes nothing that was settled when the deployment was activated or its instances were stored.
- * P4 It undoes nothing that an upgrade has rewritten, and breaks no contract or key of the present files, unless that is accepted.
+ * P4 It undoes nothing that an upgrade has rewritten, breaks no contract or key, and reorders no work, unless that is accepted.
  */
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
@@ -33,6 +33,7 @@ import { invalid, type Deployer } from '../deployer.ts';
 import type { DeploymentRegistry } from '../registry.ts';
 import { startTriggersOf } from '../start-points.ts';
 import type { VersionSummary } from '../version-summary.ts';
+import { reorderedWork } from './reordered-work.ts';
 import type { HoldWatch } from './watch.ts';
 
 export interface RepairOptions {
@@ -85,7 +86,7 @@ export async function repairDeployment(
   await deployer.checkRunnable(model, scope, target.state !== 'retired');
   const risks = [
     ...missingSecrets(model, access),
-    ...(present.model === null || target.state === 'retired' ? [] : changeFindings(present.model, model)),
+    ...(target.state === 'retired' ? [] : await harmsOf(present.model, model)),
     ...undoneRewrites(target.rewrites ?? [], present.files, model.files),
   ];
   requireAccepted(model, risks, accepted);
@@ -116,6 +117,12 @@ export async function repairDeployment(
     heldCount: count,
     warnings: [...warnings, ...risks],
   };
+}
+
+/** Any step may have an instance, as for `lint --against`. Files that do not compile cannot be compared. */
+async function harmsOf(present: PackageModel | null, model: PackageModel): Promise<readonly Finding[]> {
+  if (present === null) return [];
+  return [...changeFindings(present, model), ...(await runInSlices(reorderedWork(present, model)))];
 }
 
 async function readPresent({ database, registry }: RepairOptions, deploymentId: string): Promise<Present> {

@@ -4,7 +4,6 @@
  */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
-import { DEPLOYMENT_CODES } from '../../../base/operate/acceptable.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { readPackageArchive } from '../../../definitions/package/archive.ts';
 import { packageLimits } from '../../../definitions/package/layout.ts';
@@ -18,10 +17,9 @@ export interface UploadedPackage {
   readonly folderName: string | null;
 }
 
-export const acceptQuery = q.choices(
-  DEPLOYMENT_CODES,
-  'Findings with these codes, separated by commas, do not refuse the package.',
-);
+export function acceptQuery(codes: readonly string[]): z.ZodType<readonly string[] | null> {
+  return q.choices(codes, 'Findings with these codes, separated by commas, do not refuse the package.');
+}
 
 const ZIP_TYPES: ReadonlySet<string | null> = new Set(['application/zip', 'application/x-zip-compressed']);
 /** The longest package folder name. It is a guess that fits three labels of 64 characters and their separators. */

@@ -1,11 +1,12 @@
 /** Steps that the tests of Kafka share. */
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { filesOf, STARTS, type Stage } from './stage.ts';
 
 /** Deploys a module that starts an instance for each record of `<module>-in`. */
 export async function deployed(stage: Stage, module: string, keys: object) {
   const channels = { in: { ...stage.end.channel(`${module}-in`, 'inbound'), ...keys } };
   const files = Object.entries(filesOf(module, channels, STARTS)).map(([path, text]) => ({ path, text }));
-  return (await stage.engine.post('/admin/deployments', { files })).body;
+  return (await stage.engine.post(DEPLOY_ANYWAY, { files })).body;
 }
 
 /** The sum of the offsets that the group has committed. */

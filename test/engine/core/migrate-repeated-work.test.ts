@@ -19,6 +19,7 @@ const saga = {
   'on-error': { steps: [{ compensate: 'all' }] },
 };
 const each = (...steps) => ({ id: 'each', 'for-each': 'item', in: '=[1, 2]', 'at-once': 1, steps });
+const again = (...steps) => ({ id: 'again', repeat: { until: '=1 > 2', 'at-most': 3 }, steps });
 
 function model(flows) {
   const texts = Object.entries(Array.isArray(flows) ? { order: flows } : flows).map(([name, steps]) => [
@@ -83,6 +84,10 @@ const changes = {
     { order: [sub], inner: [review, charge] },
     'charge has',
   ],
+  'a call that has moved within a for-each': [[each(charge, review)], [each(review, charge)], 'charge has'],
+  'a call that has moved within a repeat': [[again(charge, review)], [again(review, charge)], 'charge has'],
+  'a call that has moved into a loop': [[charge, each(review)], [each(review, charge)], 'charge has'],
+  'a new call in a repeat': [[again(charge, review)], [again(charge, review, check)]],
   'no change': [
     [charge, review, check],
     [charge, review, check],

@@ -40,7 +40,10 @@ for (const target of testDatabases()) {
     before(async () => {
       dir = await mkdtemp(join(tmpdir(), 'sutra-packages-'));
       store = await target.createInProcess();
-      await writePackage(join(dir, 'test--main--1.9.0'), orderPackage({ version: '1.9.0' }));
+      await writePackage(
+        join(dir, 'test--main--1.9.0'),
+        orderPackage({ version: '1.9.0', path: 'conflicting' }),
+      );
       await writePackage(join(dir, 'test--main--1.10.0'), orderPackage({ version: '1.10.0' }));
       await writeFile(join(dir, 'notes.txt'), 'no package');
       await boot();
@@ -68,6 +71,23 @@ for (const target of testDatabases()) {
     it('is deployed before the engine serves, the newest version last', async () => {
       assert.deepEqual(await statesByVersion(engine), { '1.9.0': 'draining', '1.10.0': 'active' });
       await sendOrder(engine, 'at boot');
+    });
+
+    it('refuses a harmful change until it is deployed with its code, and a restart keeps that', async () => {
+      const moved = orderPackage({ module: 'moved', path: 'elsewhere', version: '2.0.0' });
+      await writePackage(join(dir, 'moved'), moduleOf('moved'));
+      await becomes(() => statesByVersion(engine, 'moved'), { '1.0.0': 'active' });
+      await writePackage(join(dir, 'moved'), moved);
+      await becomes(
+        async () => log.lines.some((line) => /deployment-refused.*NOT_ACCEPTED/.test(line)),
+        true,
+      );
+      assert.deepEqual(await statesByVersion(engine, 'moved'), { '1.0.0': 'active' });
+      await engine.deploy(moved);
+      await engine.stop();
+      await boot();
+      assert.deepEqual([refusals('moved'), (await statesByVersion(engine, 'moved'))['2.0.0']], [0, 'active']);
+      await rm(join(dir, 'moved'), { recursive: true });
     });
 
     it('brings a package that appears in it, and then each change of it', async () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { Client } from '../../../worker/client/client.ts';
+import { accept } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -122,7 +123,7 @@ for (const target of postgresqlOnly()) {
       await api.deploy(shopFiles('store', '1', {}));
       const path = `/admin/instances/${await paid('store')}/migrate`;
       const deploymentId = await api.deploy(shopFiles('store', '2', { inputs: {} }));
-      const { warnings } = (await api.post(path, { deploymentId, dryRun: true })).body.preview;
+      const { warnings } = (await api.post(path, { deploymentId, accept, dryRun: true })).body.preview;
       assert.match(
         warnings.join(),
         /^charge in store-pay has finished without a record .* refund will not run/,

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { HandMadeStream } from '../../channels/pull/streams/scene.ts';
 import { node, zeebeFile } from '../../definitions/vendors/vendor-file.ts';
 import { project } from '../../server/api/weave/project.ts';
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { eventually } from '../../support/eventually.ts';
 import { principalWith } from '../../support/principals.ts';
 
@@ -23,7 +24,7 @@ export class Asker {
     const files = Object.entries({ 'package.yaml': { labels, ...manifest }, ...given }).map(
       ([path, content]) => ({ path, text: typeof content === 'string' ? content : JSON.stringify(content) }),
     );
-    return this.engine.post('/admin/deployments', { files });
+    return this.engine.post(DEPLOY_ANYWAY, { files });
   }
 
   channel(task, more = {}) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
+import { accept } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -161,7 +162,7 @@ test('a send in doubt stays behind if a migration drops its channel, or only rea
   for (const [, answer] of rows) ids.push(await failedOnce('left', answer));
   for (const [index, id] of ids.entries()) {
     const deploymentId = await deploy(index + 2, rows[index][0]);
-    assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+    assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId, accept })).status, 200);
   }
   await restartWith('new', 200);
   for (const [index, id] of ids.entries()) {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { deleteInstances } from '../../../engine/store/instances/instances.ts';
 import { OPERATIONS } from '../../server/api/operations/stock.ts';
+import { accept } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -271,7 +272,10 @@ for (const target of anyDatabase())
       const id = await start();
       await finish('pay');
       const deploymentId = await deploy([work('charge'), ask('sign')]);
-      assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+      assert.equal(
+        (await engine.post(`/admin/instances/${id}/migrate`, { deploymentId, accept })).status,
+        200,
+      );
       await cancel(id);
       assert.equal((await rerun(id)).code, ONCE);
       assert.ok((await rerun(id, { from: 'sign' })).rerunAs);

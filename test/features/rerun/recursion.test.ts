@@ -1,6 +1,7 @@
 /** A process that calls itself has done the work of each of its levels. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { accept } from '../../support/accept.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { ask, shopOn, work } from './shop.ts';
@@ -51,7 +52,7 @@ test('a migration sees what an inner level has done and passed', async () => {
   const id = await start({ depth: 1 });
   await finish();
   const preview = async (...steps) => {
-    const request = { deploymentId: await deploy(...steps), dryRun: true };
+    const request = { deploymentId: await deploy(...steps), accept, dryRun: true };
     return (await engine.post(`/admin/instances/${id}/migrate`, request)).body.preview;
   };
   assert.match(String((await preview(SIGN, work('book'))).warnings), /book has already run/);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { createTestEngine } from '../../../server/testing/index.ts';
 import { NonRetryableError } from '../../../worker/index.ts';
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { OPEN_FORM } from '../../support/packages.ts';
 
 const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -27,7 +28,7 @@ describe('a flow', () => {
       [`flows/${module}.yaml`]: flow,
       ...OPEN_FORM,
     };
-    const answer = await post('/admin/deployments', {
+    const answer = await post(DEPLOY_ANYWAY, {
       files: Object.entries(texts).map(([path, text]) => ({ path, text })),
     });
     assert.ok(answer.deploymentId, JSON.stringify(answer));

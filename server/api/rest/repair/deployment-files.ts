@@ -1,4 +1,5 @@
 /** Routes that give out the files which a deployment runs, and replace them. Both need the grant to deploy, as files may hold secrets. */
+import { REPAIR_CODES } from '../../../../base/operate/acceptable.ts';
 import { readDeploymentFiles } from '../../../../engine/store/deployments.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
@@ -37,7 +38,7 @@ export const deploymentFileRoutes: readonly RestRoute[] = [
     summary:
       'Replaces the files that a deployment runs, under the same id. Its held instances go on if they fit.',
     params: deploymentParams,
-    query: { accept: acceptQuery },
+    query: { accept: acceptQuery(REPAIR_CODES) },
     body: packageBody,
     answers: { 200: jsonDoc('Every replica now loads these files.', 'RepairDeploymentAnswer') },
     codes: [

@@ -1,4 +1,5 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
+import { DEPLOYMENT_CODES } from '../../../../base/operate/acceptable.ts';
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -42,7 +43,7 @@ const deployRoute = defineRoute({
       'Nothing is stored; the answer has the refusal or the warnings that the deployment would have.',
     ),
     strict: q.flag('This has no effect: every deployment is refused if it may do harm.'),
-    accept: acceptQuery,
+    accept: acceptQuery(DEPLOYMENT_CODES),
   },
   body: packageBody,
   answers: {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isReservedPath } from '../../../../server/api/http/router.ts';
 import { routeTable } from '../../../../server/api/route-table.ts';
+import { DEPLOY_ANYWAY } from '../../../support/accept.ts';
 import { anyDatabase } from '../../../support/database.ts';
 import { packageFiles, start } from '../../../support/packages.ts';
 import { startSecured } from '../../../support/principals.ts';
@@ -30,7 +31,7 @@ async function deploy(admin, module, paths) {
       .join('\n'),
     processes: Object.fromEntries(paths.map((_, index) => [`p${index}`, start(`c${index}`)])),
   });
-  const { status, body } = await admin.post('/admin/deployments', {
+  const { status, body } = await admin.post(DEPLOY_ANYWAY, {
     files: Object.entries(files).map(([path, text]) => ({ path, text })),
   });
   assert.equal(status, 201, JSON.stringify(body));

@@ -306,6 +306,23 @@ for (const target of testDatabases()) {
       assert.equal((await send(booking('amount', { module: 'back' }))).body.deploymentId, oldId);
     });
 
+    it('refuses a repair that moves a call behind a later step, and takes one that adds a step', async () => {
+      const [call, wait] = [
+        { call: 'book', id: 'book', input: { amount: 1 } },
+        { ...pause, id: 'pause' },
+      ];
+      const version = (...steps) => booking('amount', { module: 'reordered', steps });
+      const id = await deploy(version(call, wait));
+      const repair = async (steps, query = '') => {
+        const files = Object.entries(filesOf(version(...steps))).map(([path, text]) => ({ path, text }));
+        const { status, body } = await engine.post(`/admin/deployments/${id}/repair${query}`, { files });
+        return body.attributes?.codes ?? status;
+      };
+      assert.equal(await repair([call, { set: { a: 1 } }, wait]), 200);
+      assert.deepEqual(await repair([wait, call]), ['SUTRA.CHANGE.WORK_REPEATED']);
+      assert.equal(await repair([wait, call], '?accept=SUTRA.CHANGE.WORK_REPEATED'), 200);
+    });
+
     it('refuses a changed frozen contract in a dry run, and freezes none', async () => {
       const frozen = (field) => ({
         module: 'frozen',

@@ -56,6 +56,24 @@ for (const target of testDatabases()) {
         ...(tenantIds === undefined ? {} : { tenantIds: tenantIds as never }),
       });
 
+    test('a changed file sets its start timers again, as in Camunda, and a carried one keeps them', async () => {
+      const timer =
+        '<bpmn:timerEventDefinition><bpmn:timeCycle>R/P1D</bpmn:timeCycle></bpmn:timerEventDefinition>';
+      const daily = (id, type) => {
+        const { name, xml } = oneJob(id, type);
+        return { name, xml: xml.replace('id="start"/>', `id="start">${timer}</bpmn:startEvent>`) };
+      };
+      const nextTimes = async () => {
+        const { timerStarts } = (await engine.get('/sutra/timer-starts')).body;
+        return Object.fromEntries(timerStarts.map(({ processId, nextAt }) => [processId, nextAt]));
+      };
+      await deploy(client, daily('carried', 'a'), daily('changed', 'a'));
+      const before = await nextTimes();
+      await deploy(client, daily('changed', 'b'));
+      const { carried, changed } = await nextTimes();
+      assert.deepEqual([carried, changed > before.changed], [before.carried, true]);
+    });
+
     test('a tenant is its name there too, and what is started belongs to it', async () => {
       await engine.deploy(packageOf('acme', 'shop', oneJob('one', 'acme-job')));
       const missing = await refusalOf(client.createProcessInstance({ processDefinitionId: 'one' as never }));
