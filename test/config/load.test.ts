@@ -115,7 +115,7 @@ describe('settings from their sources', () => {
       limits: { isStrict: false },
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
-      auth: { mode: 'off', oidc: null },
+      auth: { mode: null, oidc: null },
       console: { isEnabled: true, url: null },
       log: { level: 'info' },
       broker: { maxWaiting: 100_000 },

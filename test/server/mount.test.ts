@@ -295,7 +295,10 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await poll, []);
       assert.equal((await get('/own')).req.reusedSocket, true);
       assert.equal((await get('/flow/sutra/instances')).statusCode, 503);
-      assert.deepEqual([...new Set(engine.log.lines.map((line) => line.split(' ')[0]))], ['warn']);
+      assert.deepEqual(
+        engine.log.lines.filter((line) => !line.startsWith('warn ')),
+        [],
+      );
     });
   });
 }

@@ -28,7 +28,7 @@ export function checked(
 ): Context {
   if (form === null) {
     if (place && takesAnyVariables(form, place)) return submitted;
-    const message = `is not a field: ${place ? 'the task has neither a form nor an output' : 'the start has no form'}`;
+    const message = `is no field: ${place ? 'the task has neither a form nor an output' : 'the start has no form'}`;
     refuseFields(Object.keys(submitted).map((name) => ({ field: name.slice(0, 300), message })));
     return {};
   }

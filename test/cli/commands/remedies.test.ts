@@ -12,6 +12,10 @@ const FILES = {
     - set: { bill: '={parts: [{due: date("2999-01-01")}]}' }
     - { call: mail, input: none }
     - set: { isLate: '=bill.parts[1].due < today()' }`,
+  'flows/late.yaml': `steps:
+    - set: { due: '=date("2999-01-01")' }
+    - { user-task: Ask, id: ask }
+    - { set: { isLate: '=due < today()' }, id: judge }`,
   'flows/parcel.yaml': 'steps: [{ call: ship, id: ship, input: none }]',
   'flows/order.yaml': 'steps: [{ for-each: sum, in: =sums, steps: [{ flow: check, input: { sum: =sum }, intended: INPUT_MISSING }] }]',
   'flows/check.yaml': `steps: [{ id: gate, choose: [{ when: '=sum > limit + margin', steps: [end] }] }]`,
@@ -37,6 +41,18 @@ for (const target of anyDatabase())
       assert.match((await setDue('soon')).stderr, /bill.parts\[1\].due is a date/);
       assert.equal((await setDue('2020-01-31')).stderr, '');
       await api.complete(await api.fetchTask('mail'), {});
+      assert.equal((await api.instance(id)).variables.isLate, true);
+    });
+
+    it('is not needed for a date among the variables of a move', async () => {
+      const id = await start('late');
+      const move = (due) =>
+        api.post(`/admin/instances/${id}/move`, {
+          moves: [{ from: 'ask', to: 'judge' }],
+          variables: { due },
+        });
+      assert.equal((await move('soon')).body.code, 'SUTRA.CORE.TYPE_NOT_KEPT');
+      assert.equal((await move('2020-01-31')).status, 200);
       assert.equal((await api.instance(id)).variables.isLate, true);
     });
 

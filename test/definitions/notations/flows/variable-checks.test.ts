@@ -186,7 +186,7 @@ describe('races on names that the flow does not show', () => {
   const merged = (step, id) => ({ ...step, id, merge: true });
   const both = (one, other = one) => ({ parallel: [[merged(one, 'one')], [merged(other, 'two')]] });
   const [quote, work, inner] = [{ call: 'quote' }, { call: 'work' }, { flow: 'inner', input: { any: 0 } }];
-  const look = { 'user-task': 'look' };
+  const look = { 'user-task': 'look', 'form-key': '=lower case("ANY")' };
   for (const [name, steps, expected, variables] of [
     ['the schema of a result', [both(quote), log('price')], 'error'],
     [
@@ -205,7 +205,12 @@ describe('races on names that the flow does not show', () => {
     ],
     ['one channel without a schema', [both(work), log('price')], 'warning'],
     ['two channels without a schema', [both(work, { call: 'other' }), log('[price, tax]')], null],
-    ['a task without a form, beside a read', [{ parallel: [[look], [log('approved')]] }], 'warning'],
+    [
+      'a task that takes nothing, beside a read',
+      [set({ n: '0' }), { parallel: [[{ 'user-task': 'look' }], [log('n')]] }],
+      null,
+    ],
+    ['a task with a computed form, beside a read', [{ parallel: [[look], [log('approved')]] }], 'warning'],
     [
       'such tasks in runs, for a declared variable',
       [lines([look, log('approved')])],

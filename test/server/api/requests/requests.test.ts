@@ -141,6 +141,7 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
       await admin.deploy({
         'package.yaml': "labels: { tenant: acme, module: open, version: '1' }",
         'forms/leave.json': JSON.stringify({ properties: { id: string }, additionalProperties: true }),
+        ...OPEN_FORM,
         'flows/open.yaml': filesOf('acme')['flows/leave.yaml'],
       });
       const id = await made(ann, 'open', { id: 'b', requester: 'bob' });

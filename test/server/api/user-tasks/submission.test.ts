@@ -64,7 +64,7 @@ for (const target of anyDatabase()) {
         for (const [caller, route] of ways) {
           const task = await open(admin, processId, { amount: 20 });
           const refused = await caller.post(...route(task, { ...fields, amount: 9000 }));
-          assert.match(JSON.stringify(refused.body), /amount is not a field/, route.name);
+          assert.match(JSON.stringify(refused.body), /amount is no field/, route.name);
           assert.ok((await caller.post(...route(task, fields))).status < 300, route.name);
           assert.deepEqual(await variablesOf(task), { amount: 20, ...fields });
         }
