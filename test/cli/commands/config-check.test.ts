@@ -14,9 +14,7 @@ describe('sutra config --check', () => {
     const { code, stdout } = await check([], SERVER);
     assert.equal(code, 1);
     assert.deepEqual(keysIn(stdout), [
-      'sutra.ceilings.enforce',
       'sutra.external-task.outage-grace',
-      'sutra.run.refuse-misplaced-jobs',
       'sutra.auth.oidc.outage-tolerance',
       'sutra.auth.mode',
     ]);

@@ -194,13 +194,14 @@ for (const target of testDatabases()) {
       assert.equal(await again(60_000), 409);
     });
 
-    it('refuses to keep a message beyond a ceiling, and still delivers it to an instance that waits', async () => {
+    it('refuses a message beyond a ceiling, also if an instance waits for it', async () => {
       const year = { timeToLive: 365 * 86_400_000 };
       const tooLong = await send('cancelled', 'j', year);
       assert.equal(tooLong.status, 400);
       assert.match(tooLong.body.detail, /sutra\.buffer\.max-duration.*P30D/);
       const id = await begin('stock', 'j');
-      assert.equal((await send('cancelled', 'j', year)).status, 200);
+      assert.equal((await send('cancelled', 'j', year)).status, 400);
+      assert.equal((await send('cancelled', 'j', { timeToLive: 0 })).status, 200);
       assert.deepEqual([await statusOf(id), await buffered('j')], ['completed', []]);
       for (let count = 0; count < 10; count += 1) await publish('cancelled', 'j', 60_000);
       const full = await send('cancelled', 'j', { timeToLive: 60_000 });
