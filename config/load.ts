@@ -255,7 +255,7 @@ class Loader {
   }
 
   #checkRetired({ values, reason }: RetiredSetting, text: string, name: string, place: Place): void {
-    if (values.includes(text.trim().toLowerCase())) return;
+    if (values.some((value) => value.toLowerCase() === text.trim().toLowerCase())) return;
     const message = `${name} is retired, and can only be ${values.join(' or ')}. ${reason} Delete the line that sets it`;
     this.#addError('SUTRA.CONFIG.SETTING_RETIRED', message, place);
   }

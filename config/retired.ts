@@ -8,7 +8,7 @@
 export interface RetiredSetting {
   readonly kind: 'setting';
   readonly name: string;
-  /** The values that ask for what always holds, in lower case. */
+  /** The values that ask for what always holds. Their case does not matter. */
   readonly values: readonly string[];
   /** One sentence, for the refusal and the reference. */
   readonly reason: string;
@@ -49,6 +49,12 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     values: ['true'],
     reason:
       "A job never runs without its channel's rules, so declare the channel in each module whose jobs use that name.",
+  },
+  {
+    kind: 'setting',
+    name: 'sutra.dead-letter.retention',
+    values: ['P36500D'],
+    reason: 'A dead letter stays until it is retried, or removed with `sutra dead-letter discard`.',
   },
   {
     kind: 'flag',

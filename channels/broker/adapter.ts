@@ -43,7 +43,7 @@ export interface OutgoingMessage {
   readonly body: Buffer;
 }
 
-/** A `dead-lettered` message is stored with the reason for its refusal. A `rejected` message is too large to be stored. */
+/** A `dead-lettered` message is stored with the reason for its refusal. A `rejected` message is not: it is too large, or the row of a repeated file. */
 export type Settlement =
   | { readonly kind: 'accepted' }
   | { readonly kind: 'dead-lettered' | 'rejected'; readonly reason: string };
@@ -53,6 +53,10 @@ export interface IncomingMessage {
   readonly id: string | undefined;
   /** The broker gave the message this id, which stays the same when the message is delivered again. */
   readonly storedId?: string;
+  /** Only a broker that has no `storedId` says whether it may have delivered the message before. */
+  readonly isRedelivered?: boolean;
+  /** The message is a file, or one of its rows. The claim's id tells it from another file with the same name and content. */
+  readonly claim?: { readonly id: string; readonly isRow: boolean };
   /** Messages with the same key are taken one after another, as those with the same alias value are. */
   readonly orderKey?: string;
   /** Messages of one partition are taken in their order, whatever their keys. */

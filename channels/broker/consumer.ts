@@ -6,6 +6,7 @@
  *   connection waits until messages can be stored, because brokers count each delivery of a message.
  * - A message that keeps failing becomes a dead letter after a few attempts, so that it cannot block other messages.
  * - `stop` lets running commits finish and acknowledges their messages. Every other message is left to the broker.
+ *   Messages without an id are finished first, for a few seconds at most, because their redelivery would become a dead letter.
  * - A message is tried only when all earlier messages that share a key with it are committed or stored. For that reason only one
  *   replica at a time consumes a channel with keys, unless the broker gives each key to one consumer.
  * - The messages of a partition are committed or stored in their order (`partition-order.ts`).
@@ -14,6 +15,7 @@
 import { setMaxListeners } from 'node:events';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { databaseNowMs } from '../../base/database-time.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
@@ -42,11 +44,16 @@ import { PartitionOrder, type PlaceInPartition } from './partition-order.ts';
 
 const RETRY_BACKOFF = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 const PROBE_INTERVAL_MS = 1_000;
+/** A stopping consumer goes on for at most this long with messages that have no id. This is a guess. */
+const FINISH_MS = 3_000;
+/** A broker that has a backlog answers an acknowledgement with the next message within this time. This is a guess. */
+const QUIET_MS = 250;
 /** A body over the engine's limit is still stored as a dead letter up to this size, which is a guess. */
 export const MAX_KEPT_BYTES = 32 * 2 ** 20;
 /** The acknowledged requests of a channel that wait for a reply may take this much memory. Both numbers are guesses. */
 const MAX_AWAITING_BYTES = 16 * 2 ** 20;
 const MIN_REQUEST_BYTES = 16 * 2 ** 10;
+const NO_LETTER = 'a dead letter cannot be stored';
 const NO_ROOM = 'the channel has as many waiting messages as sutra.broker.max-waiting allows';
 
 export interface ConsumerOptions {
@@ -100,6 +107,11 @@ export class Consumer {
   readonly #held = new Map<Arrival, string>();
   /** Describes the database outage during which the broker is told to send nothing, or is null. */
   #outage: string | null = null;
+  /** These messages have no id, and are not committed or stored yet. */
+  readonly #withoutId = new Set<Arrival>();
+  /** The last of them was done at this time of the monotonic clock. */
+  #withoutIdAt = -Infinity;
+  #flow: Flow | null = null;
   #hasSubscribed = false;
   #awaitingBytes = 0;
 
@@ -137,6 +149,7 @@ export class Consumer {
             (message) => this.#receive(message, halt),
             isOrdered,
           );
+          this.#flow = flow ?? null;
           // An exclusive consumer stays subscribed during an outage, so that its successor knows to wait for its messages.
           if (flow && this.#session === null) this.#closeInOutages(flow, halt).catch(connection.lost);
         };
@@ -173,9 +186,21 @@ export class Consumer {
   }
 
   async stop(): Promise<void> {
+    if (this.#isBusyWithoutId()) await this.#finishWithoutId();
     this.#draining.abort();
     while (this.#underWay.size > 0) await Promise.all(this.#underWay);
     await this.#link.stop();
+  }
+
+  #isBusyWithoutId(): boolean {
+    return this.#withoutId.size > 0 || performance.now() - this.#withoutIdAt < QUIET_MS;
+  }
+
+  async #finishWithoutId(): Promise<void> {
+    const timeUp = AbortSignal.timeout(FINISH_MS);
+    // If the flow cannot be closed, the connection is lost, and the broker has its messages back.
+    if (this.#flow !== null) await unlessAborted(this.#flow(false), timeUp).catch(() => {});
+    while (this.#isBusyWithoutId() && !timeUp.aborted) await pause(QUIET_MS / 10, timeUp);
   }
 
   async #closeInOutages(flow: Flow, halt: AbortSignal): Promise<void> {
@@ -221,6 +246,8 @@ export class Consumer {
       keys: [],
       failures: 0,
     };
+    if (message.isRedelivered !== undefined && !('idempotency-key' in content.headers))
+      this.#withoutId.add(arrival);
     try {
       for (let tries = 1; !halt.aborted; tries += 1) {
         const attempt = await this.#deliver(arrival).catch((error: unknown) => this.#fail(arrival, error));
@@ -237,6 +264,7 @@ export class Consumer {
     arrival.place?.leave();
     arrival.inPartition?.leave();
     this.#held.delete(arrival);
+    if (this.#withoutId.delete(arrival)) this.#withoutIdAt = performance.now();
   }
 
   /** @throws the engine's refusal */
@@ -311,13 +339,29 @@ export class Consumer {
     if (afterRefusal(error, () => (arrival.failures += 1)) !== 'give-up')
       return this.#hold(arrival, errorLabel(error));
     const refusal = asRefusal(error);
-    const isTooLarge = delivery.body.length > Math.max(MAX_KEPT_BYTES, maxPayloadBytes);
-    if (isTooLarge) this.#warn('broker.message-rejected', refusal.code);
-    else if (!(await inbound.keepRefused(delivery, refusal)))
-      return this.#store(arrival, { obstacle: 'a dead letter cannot be stored', needsPlace: false });
-    const result = isTooLarge ? 'rejected' : 'dead-lettered';
-    this.#count(result);
-    return { kind: result, reason: `${refusal.code}: ${refusal.message}` };
+    const reason = `${refusal.code}: ${refusal.message}`;
+    if (delivery.body.length > Math.max(MAX_KEPT_BYTES, maxPayloadBytes))
+      return this.#reject(arrival, reason);
+    // A repeated file is reported once, not in a dead letter for each of its rows.
+    if (arrival.message.claim?.isRow === true && refusal.code === 'SUTRA.INBOUND.FILE_REPEATED') {
+      this.#count('duplicate');
+      return { kind: 'rejected', reason };
+    }
+    if (!(await inbound.keepRefused(delivery, refusal)))
+      return this.#store(arrival, { obstacle: NO_LETTER, needsPlace: false });
+    this.#count('dead-lettered');
+    return { kind: 'dead-lettered', reason };
+  }
+
+  /** Most brokers forget a rejected message, so its headers become a dead letter. */
+  async #reject(arrival: Arrival, reason: string): Promise<Attempt> {
+    const { delivery } = arrival;
+    const text = `The message had a body of ${delivery.body.length} bytes, which is too large to keep.`;
+    const refusal = new EngineError('SUTRA.INBOUND.BODY_NOT_KEPT', text);
+    if (!(await this.#options.inbound.keepRefused({ ...delivery, body: new Uint8Array() }, refusal)))
+      return this.#hold(arrival, NO_LETTER);
+    this.#count('rejected');
+    return { kind: 'rejected', reason };
   }
 
   async #store(arrival: Arrival, obstacle: Obstacle): Promise<Attempt> {
@@ -380,7 +424,7 @@ export class Consumer {
         'broker.reply-not-sent',
         'the wait for a buffered request was interrupted; a repeat with its key gets the reply',
       );
-    // A message without an id must be acknowledged, because a redelivery would be applied a second time.
+    // A message without an id must be acknowledged, because its redelivery would become a dead letter.
     return !halt.aborted || id === undefined;
   }
 

@@ -2,16 +2,17 @@
  * Takes each row of a claimed CSV file as a message.
  *
  * - A row's id consists of the file's name, the file's hash and the line, so a row that comes again is a duplicate.
+ * - A file whose rows were all taken from an earlier file is refused. Its progress stays at 0, so a takeover judges it again.
  * - The claim's file `.progress` has the line up to which all rows are settled. A replica that takes over continues there.
  * - That file is written every second, which also shows other replicas that this replica is alive.
  */
 import { createHash } from 'node:crypto';
 import { readFile, rename, writeFile, type FileHandle } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { newId } from '../../base/new-id.ts';
 import { splitCsv } from '../../definitions/data/formats/split-csv.ts';
-import type { Connection, IncomingMessage, Receive } from './adapter.ts';
+import type { Connection, IncomingMessage, Receive, Settlement } from './adapter.ts';
 
 export const PROGRESS_FILE = '.progress';
 const SAVE_MS = 1_000;
@@ -26,14 +27,15 @@ export interface RowFile {
   readonly options: NonNullable<BrokerAddress['rows']>;
 }
 
-/** Returns false if rows are left for the replica that takes over. @throws FormatError for the whole file, before any row */
+/** Returns null if rows are left for the replica that takes over. @throws FormatError for the whole file, before any row */
 export async function receiveRows(
   file: RowFile,
   { address, ended }: Connection,
   receive: Receive,
-): Promise<boolean> {
+): Promise<Settlement | null> {
   const { claim, name, handle, options } = file;
   const progress = await Progress.open(claim);
+  const ofRow = { id: basename(claim), isRow: true };
   const underWay = new Set<Promise<void>>();
   const state = { isLeft: false, wake: (): void => {} };
   try {
@@ -51,11 +53,18 @@ export async function receiveRows(
       typeof type === 'string' ? type : null,
     )) {
       while (underWay.size >= address.prefetch) await new Promise<void>((resolve) => (state.wake = resolve));
-      if (state.isLeft || ended.aborted || progress.isLost) return false;
+      if (state.isLeft || ended.aborted || progress.isLost) return null;
       if (!progress.begin(line)) continue;
-      const settle = (): void => progress.settle(line);
+      const settle = (settlement: Settlement): void => progress.settle(line, settlement);
       const own = [...headers, ['file-name', name], ['line-number', String(line)]] as const;
-      const work = receive({ id: `${fileId} ${line}`, contentType, headers: own, body, settle }).then(() => {
+      const work = receive({
+        id: `${fileId} ${line}`,
+        claim: ofRow,
+        contentType,
+        headers: own,
+        body,
+        settle,
+      }).then(() => {
         state.isLeft ||= progress.isOpen(line);
         underWay.delete(work);
         state.wake();
@@ -63,9 +72,9 @@ export async function receiveRows(
       underWay.add(work);
     }
     await Promise.all(underWay);
-    return !state.isLeft;
+    return state.isLeft ? null : progress.ofFile();
   } catch (error) {
-    if (ended.aborted) return false;
+    if (ended.aborted) return null;
     throw error;
   } finally {
     await Promise.all(underWay);
@@ -96,6 +105,8 @@ class Progress {
   /** The lines of the rows that are not settled, in order. */
   readonly #open = new Set<number>();
   #lastLine: number;
+  #hasNewRow: boolean;
+  #repeat: Settlement | null = null;
   #saving: Promise<void> | null = null;
 
   static async open(claim: string): Promise<Progress> {
@@ -110,6 +121,7 @@ class Progress {
   constructor(claim: string, lastLine: number) {
     this.#claim = claim;
     this.#lastLine = lastLine;
+    this.#hasNewRow = lastLine > 0;
   }
 
   /** Marks a row as unsettled. Returns false if the row was settled earlier. */
@@ -120,8 +132,14 @@ class Progress {
     return true;
   }
 
-  settle(line: number): void {
+  settle(line: number, settlement: Settlement): void {
     this.#open.delete(line);
+    if (settlement.kind === 'rejected') this.#repeat = settlement;
+    else if (settlement.kind === 'accepted') this.#hasNewRow = true;
+  }
+
+  ofFile(): Settlement {
+    return this.#hasNewRow || this.#repeat === null ? { kind: 'accepted' } : this.#repeat;
   }
 
   isOpen(line: number): boolean {
@@ -143,7 +161,7 @@ class Progress {
   async #write(): Promise<void> {
     const [firstOpen = this.#lastLine + 1] = this.#open;
     const draft = join(this.#claim, `.${newId()}`);
-    await writeFile(draft, `${firstOpen - 1}\n`);
+    await writeFile(draft, `${this.#hasNewRow ? firstOpen - 1 : 0}\n`);
     await rename(draft, join(this.#claim, PROGRESS_FILE));
   }
 }

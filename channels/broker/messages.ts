@@ -2,6 +2,7 @@
 import { unescape } from 'node:querystring';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { sha256 } from '../../base/sha256.ts';
+import { deliveryMark, fileMark } from '../../engine/intake/repeated-arrivals.ts';
 import type { InboundDelivery } from '../../engine/ports/transport.ts';
 import { eventHeadersOf, isUntypedEvent, STRUCTURED_TYPE } from '../http/cloud-events.ts';
 import { inboundHeaders } from '../http/headers.ts';
@@ -45,11 +46,20 @@ export function contentOf(
   const isEvent =
     events === 'structured' ||
     (events !== 'none' && (Boolean(all['ce-id']) || /^application\/cloudevents\+/i.test(contentType ?? '')));
+  const mark = markOf(message, all['idempotency-key']);
   const id =
     all['idempotency-key'] || storableHeader(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
   if (id.trim() === '') delete all['idempotency-key'];
   else all['idempotency-key'] = id.length > MAX_SHORT ? `sha256:${sha256(id).toString('hex')}` : id;
-  return { headers: inboundHeaders(all, null), contentType, body: message.body };
+  return { headers: { ...inboundHeaders(all, null), ...mark }, contentType, body: message.body };
+}
+
+/** Returns the headers by which the engine judges the repeat of a message that has no key from its sender. */
+function markOf({ id, claim, isRedelivered }: IncomingMessage, keyHeader = ''): InboundDelivery['headers'] {
+  if (keyHeader.trim() !== '') return {};
+  if (claim !== undefined) return fileMark(claim.id);
+  const hasId = keyHeader === '' && id !== undefined && id.trim() !== '';
+  return hasId || isRedelivered === undefined ? {} : deliveryMark(isRedelivered);
 }
 
 /** A header may have any type and any bytes, but PostgreSQL must be able to store it, at least as a dead letter. */

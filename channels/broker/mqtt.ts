@@ -152,6 +152,7 @@ function incoming(client: MqttClient, packet: IPublishPacket, settle: () => void
   );
   return {
     id: headers.find(([name]) => /^message-id$/i.test(name))?.[1],
+    isRedelivered: packet.dup,
     contentType,
     headers: [
       ...headers,

@@ -176,6 +176,7 @@ function incoming(channel: ConfirmChannel, message: Message): IncomingMessage {
   };
   return {
     id: text('messageId'),
+    isRedelivered: message.fields.redelivered,
     contentType: text('contentType'),
     contentEncoding: text('contentEncoding'),
     headers: [

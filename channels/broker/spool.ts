@@ -5,13 +5,14 @@
  *
  * - A file is claimed by a rename, so one replica gets it, and a new file of the same name cannot be mistaken for it.
  * - A claim that stays for a while is taken over, as its replica may have died. Dedup keys prevent duplicates.
+ * - The claim's id goes with the message, so the engine can tell that takeover from a second file with equal name and content.
  * - Only regular files are read, never a link.
  * - Files are read side by side, and handed over in the order of their claims.
  */
 import { isUtf8 } from 'node:buffer';
 import { constants, type Stats } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile, type FileHandle } from 'node:fs/promises';
-import { extname, join, sep } from 'node:path';
+import { basename, extname, join, sep } from 'node:path';
 import { decodeFileText } from '../../base/file-text.ts';
 import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
@@ -168,10 +169,10 @@ export class Spool {
       headers = this.#connection.address.hasHeaderFiles ? await this.#headersOf(claim, name) : [];
       const { rows: options } = this.#connection.address;
       if (options !== undefined) {
-        const isDone = await withFile(join(claim, name), (handle) =>
+        const settlement = await withFile(join(claim, name), (handle) =>
           receiveRows({ claim, name, handle, headers, options }, this.#connection, this.#receive),
         );
-        if (isDone) await settle({ kind: 'accepted' });
+        if (settlement !== null) await settle(settlement);
         return;
       }
       if (await exists(join(claim, PROGRESS_FILE)))
@@ -187,6 +188,7 @@ export class Spool {
     const received = this.#receive({
       id: undefined,
       storedId: `${name} ${sha256(body).toString('hex')}`,
+      claim: { id: basename(claim), isRow: false },
       contentType: isTyped ? undefined : CONTENT_TYPES.get(extname(name).toLowerCase()),
       headers: [...headers, ['file-name', name]],
       body,

@@ -49,6 +49,7 @@ import {
   principalList,
   readRows,
   releaseList,
+  runList,
   taskList,
   workerList,
   userTaskList,
@@ -163,7 +164,7 @@ const commands: readonly ListCommand[] = [
   {
     name: 'job list',
     description: 'List jobs by their runs, newest first. A job that was enqueued alone has a run of its own.',
-    route: { path: '/sutra/runs', field: 'runs', isLarge: true },
+    route: runList,
     filters: filtersOf(lists.runs),
     columns: runColumns,
   },

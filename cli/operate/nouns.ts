@@ -41,7 +41,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   job: {
     description: 'Enqueue and follow jobs, which need no process. A job is named by the id of its run.',
-    verbs: ['list', 'show', 'enqueue', 'finish', 'retry', 'cancel', 'erase'],
+    verbs: ['list', 'show', 'enqueue', 'finish', 'retry', 'cancel', 'discard', 'erase'],
   },
   schedule: {
     description: 'Jobs that are added at the times of a cron expression.',

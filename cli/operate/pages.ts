@@ -17,6 +17,7 @@ export interface ListRoute {
 export const instanceList: ListRoute = { path: '/sutra/instances', field: 'instances', isLarge: true };
 export const taskList: ListRoute = { path: '/sutra/external-tasks', field: 'tasks', isLarge: true };
 export const userTaskList: ListRoute = { path: '/sutra/user-tasks', field: 'userTasks', isLarge: true };
+export const runList: ListRoute = { path: '/sutra/runs', field: 'runs', isLarge: true };
 export const incidentList: ListRoute = { path: '/sutra/incidents', field: 'incidents', isLarge: true };
 export const incidentSummary: ListRoute = { path: '/sutra/incidents/summary', field: 'groups' };
 export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries', isLarge: true };

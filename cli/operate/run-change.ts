@@ -49,7 +49,7 @@ export interface ChangeOptions extends OperateOptions, Readonly<Record<string, u
 export interface ChangeCommand {
   readonly name: string;
   readonly description: string;
-  readonly noun: 'instance' | 'task' | 'delivery' | 'dead letter' | 'message' | 'release' | 'worker';
+  readonly noun: 'instance' | 'task' | 'run' | 'delivery' | 'dead letter' | 'message' | 'release' | 'worker';
   /** This field of the engine's responses has the item's id. */
   readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;

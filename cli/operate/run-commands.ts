@@ -2,13 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { newId } from '../../base/new-id.ts';
+import * as lists from '../../base/operate/list-filters.ts';
 import { isObject } from '../../base/plain-data.ts';
 import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { formatJson } from '../decision-output.ts';
-import { executionColumns, stepColumns, upgradeColumns } from './columns.ts';
+import { changeCommand } from './change-commands.ts';
+import { executionColumns, runColumns, stepColumns, upgradeColumns } from './columns.ts';
 import {
   count,
   EXIT_REFUSED,
@@ -19,8 +21,10 @@ import {
   uuid,
   type OperateOptions,
 } from './command.ts';
-import { readRows } from './pages.ts';
+import { filtersOf } from './filters.ts';
+import { readRows, runList } from './pages.ts';
 import { retryOption } from './retry-option.ts';
+import type { ChangeCommand } from './run-change.ts';
 import { formatSheet, formatTable, onOneLine, type Column, type Fact } from './table.ts';
 import {
   atOption,
@@ -102,6 +106,7 @@ export function runCommands(): readonly Command[] {
     finish,
     retryCommand(),
     cancel,
+    changeCommand(discardJobs),
     ...scheduleCommands(),
     replayCommand(),
     ...contractCommands(),
@@ -180,6 +185,25 @@ function noteWarnings(answer: Row): Row {
     note(`warning ${shown(warning, 'code')}: ${onOneLine(shown(warning, 'message'))}`);
   return answer;
 }
+
+const discardJobs: ChangeCommand = {
+  name: 'job discard',
+  description:
+    'Cancel the jobs of failed runs that are out of attempts. That closes their incidents, so the runs expire.',
+  noun: 'run',
+  idField: 'id',
+  send: async (client, id) => {
+    const jobs = rowsOf(await readRun(client, id), 'steps').filter((job) => job['status'] === 'EXHAUSTED');
+    for (const job of jobs) await client.post(`/sutra/runs/${id}/steps/${shown(job, 'id')}/cancel`);
+    return { id, status: jobs.length === 0 ? 'UNCHANGED' : 'CANCELLED' };
+  },
+  found: {
+    route: runList,
+    state: { status: 'FAILED' },
+    filters: filtersOf(lists.runs, 'status', 'endedAfter'),
+    columns: runColumns,
+  },
+};
 
 function retryCommand(): Command {
   return operateCommand('job retry')

@@ -59,8 +59,8 @@ export const retentionRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long a run that has failed, or was never finished, is kept after its last change. A run with a job that workers can ' +
-      'get is kept regardless.',
+      'How long a run that was cancelled, or never finished, is kept after its last change. A run with an open incident, or with a ' +
+      'job that workers can get, is kept regardless.',
   },
   'sutra.history.retention': {
     field: 'history.retentionMs',
@@ -89,15 +89,7 @@ export const retentionRows = {
     min: 0,
     max: 1_000_000,
     meaning:
-      'The most dead letters that are kept. Further ones are dropped; the log and `sutra_dead_letters_dropped_total` say so. Messages from brokers and SQL wait instead.',
-  },
-  'sutra.dead-letter.retention': {
-    field: 'deadLetter.retentionMs',
-    kind: 'duration',
-    default: 'P30D',
-    minMs: 1,
-    maxMs: SPAN_MAX_MS,
-    meaning: 'How long a dead letter is kept after it was refused the last time.',
+      'With so many dead letters, a buffer takes no new message, and other refused inputs wait or go back to their sender. Messages that were buffered before still become dead letters.',
   },
   'sutra.buffer.max-duration': {
     field: 'buffer.maxDurationMs',

@@ -19,14 +19,12 @@ const REACH: Readonly<Record<string, Reach>> = {
       : `A completed task is kept for ${kept('instanceMs')}, or as long as its case.`;
   },
   '/sutra/runs': (kept) =>
-    `A run is kept for ${kept('runMs')} after it has succeeded, and a failed one for ${kept('idleRunMs')} after its last change.`,
+    `A run is kept for ${kept('runMs')} after it has succeeded, and a cancelled or unfinished one for ${kept('idleRunMs')} after its last change. A run with an open incident stays.`,
   '/sutra/external-tasks': () => 'This list has no completed tasks.',
   '/sutra/incidents': () => 'This list has only open incidents, however old.',
   '/sutra/operations': (kept) => `An operation is kept for ${kept('operationMs')} after its end.`,
   '/sutra/workers': (kept) =>
     `A worker is listed for a minute after its last request, and a registered one for ${kept('workerMs')}.`,
-  '/admin/dead-letters': (kept) =>
-    `A dead letter is kept for ${kept('deadLetterMs')} after its last refusal.`,
   '/admin/audit': (kept) => `An entry is kept for ${kept('auditMs')}.`,
 };
 

@@ -118,10 +118,8 @@ export interface ChannelDefinition {
   readonly handshake?: Handshake;
   /** Expressions read these query parameters of an incoming request under `event.query`. */
   readonly query?: readonly string[];
-  /** A message that is refused permanently is kept as a dead letter. */
+  /** A message that is refused permanently when it arrives is kept as a dead letter. An accepted one always is. */
   readonly keepsDeadLetters: boolean;
-  /** The channel's buffer drops expired messages, and its author has not chosen that. Only lint reads this. */
-  readonly dropsExpiredByDefault?: true;
   /** A message that no instance waits for yet is kept this long. Without this, it is refused. */
   readonly bufferMs?: number;
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */

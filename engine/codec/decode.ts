@@ -10,6 +10,9 @@ import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
 /** Marks a buffered message whose sender wants no reply. */
 export const UNAWAITED_HEADER = 'sutra-park-unawaited';
 
+/** Says what a consumer knows about a message that has no key from its sender (`intake/repeated-arrivals.ts`). */
+export const ARRIVAL_HEADER = 'sutra-park-arrival';
+
 /** A process never sees these headers, regardless of their sender. */
 const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-deployment',
@@ -17,6 +20,7 @@ const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-checked',
   'sutra-park-name',
   UNAWAITED_HEADER,
+  ARRIVAL_HEADER,
   QUERY_HEADER,
 ]);
 

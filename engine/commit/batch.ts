@@ -85,10 +85,7 @@ class CarriedAlone extends Error {
 export interface BatchOptions
   extends
     BatchStateOptions,
-    Pick<
-      WriteOptions,
-      'outboxRowOf' | 'dropsEnded' | 'keepsHistory' | 'isPacked' | 'maxAuditBytes' | 'maxDeadLetters'
-    > {
+    Pick<WriteOptions, 'outboxRowOf' | 'dropsEnded' | 'keepsHistory' | 'isPacked' | 'maxAuditBytes'> {
   readonly database: Database;
   readonly planCompletion: PlanCompletion;
   readonly sinks: () => DirectSinks;
@@ -367,7 +364,6 @@ async function carry(
     maxAuditBytes: options.maxAuditBytes,
     largeValues: options.largeValues,
     valueIds: state.valueIds,
-    maxDeadLetters: options.maxDeadLetters,
     buffering: bufferingOf(options.liveDeployments()),
   });
   // An `await` here would keep everything that was read and applied in memory until the commit ends.

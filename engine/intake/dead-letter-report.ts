@@ -1,8 +1,15 @@
 /** Reports how many dead letters were stored, and warns at most once a minute when their limit is reached. */
-import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
+import type { DeadLetterKind } from '../store/dead-letters.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 
 const WARNING_INTERVAL_MS = 60_000;
+
+/** Each list has one entry for each dead letter, which is the letter's kind. */
+export interface LetterCounts {
+  readonly kept: readonly DeadLetterKind[];
+  /** These dead letters found no room, so their senders got the refusal, or their inputs wait. */
+  readonly dropped: readonly DeadLetterKind[];
+}
 
 export interface DeadLetterReportOptions {
   readonly maxCount: number;

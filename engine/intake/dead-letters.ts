@@ -3,7 +3,6 @@ import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import type { MessageReader } from '../codec/thread/message-reader.ts';
-import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -23,8 +22,10 @@ import { deleteWaiting, lockWaiting } from '../store/buffer/waiting.ts';
 import {
   deleteDeadLetters,
   insertDeadLetters,
+  readLetterRoom,
   refuseDeadLetter,
   resolveDeadLetterIncidents,
+  type DeadLetterKind,
   type DeadLetterWrite,
 } from '../store/dead-letters.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -36,7 +37,7 @@ import { isKeyOfRequest } from '../turns/request-note.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
-import { DeadLetterReport } from './dead-letter-report.ts';
+import { DeadLetterReport, type LetterCounts } from './dead-letter-report.ts';
 import { unawaited } from './held/buffered-requests.ts';
 import { startOf, startTarget } from './process-starts.ts';
 import { deliveryOf } from './sent-messages.ts';
@@ -91,6 +92,13 @@ export class DeadLetters {
   /** Reports the dead letters that a commit has written. */
   counted(counts: LetterCounts): void {
     this.#report.counted(counts);
+  }
+
+  /** Tells whether there is room for a dead letter, and reports it if there is none. */
+  async hasRoom(kind: DeadLetterKind): Promise<boolean> {
+    const { hasRoom } = await readLetterRoom(this.#options.database, this.#options.maxCount);
+    if (!hasRoom) this.counted({ kept: [], dropped: [kind] });
+    return hasRoom;
   }
 
   /** Stores a dead letter if the channel keeps them. Returns the refusal to throw, with the letter's id if one was stored. */
@@ -186,6 +194,7 @@ export class DeadLetters {
       // A correction can give another key to a job, and to a message whose key comes from its `dedup-key`.
       const mayHaveNewKey = correction !== null && (isJob || isKeyOfRequest(letter));
       if (mayBeRepeat(letter) || (hasTakenKey(letter) && !mayHaveNewKey)) throw takenKey(letter);
+      if (lacksBody(letter) && correction?.body === undefined) throw missingBody(letter);
       if (correction !== null && letter.kind !== 'message' && !isJob) {
         throw new EngineError(
           'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
@@ -305,10 +314,11 @@ export class DeadLetters {
     return { ...turnFor(target), dedup: at === undefined ? null : startTimeKey(start, Date.parse(at)) };
   }
 
-  /** A letter whose key was taken keeps its code, because only that stops its replay (K4). */
+  /** A letter without its body, or whose key was taken, keeps its code, because only that stops its replay (K4). */
   async #noteRefusal(letter: DeadLetterRow, error: EngineError): Promise<void> {
     this.#count('refused');
-    if (!hasTakenKey(letter)) await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
+    if (!hasTakenKey(letter) && !lacksBody(letter))
+      await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
   }
 
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {
@@ -319,6 +329,15 @@ export class DeadLetters {
 function notFound(deadLetterId: string): EngineError {
   const message = `there is no dead letter ${deadLetterId}`;
   return new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', message, { attributes: { deadLetterId } });
+}
+
+function lacksBody({ code }: DeadLetterRow): boolean {
+  return code === 'SUTRA.INBOUND.BODY_NOT_KEPT';
+}
+
+function missingBody({ id: deadLetterId, code }: DeadLetterRow): EngineError {
+  const message = `The body of dead letter ${deadLetterId} was too large to keep. Retry it with a body, or discard it.`;
+  return new EngineError(code, message, { attributes: { deadLetterId, retryable: false } });
 }
 
 function hasTakenKey(letter: DeadLetterRow): boolean {

@@ -16,6 +16,7 @@ import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
+import { bufferLimitsOf } from '../commit/read/buffer-state.ts';
 import { ClockEstimate } from '../commit/read/clock-estimate.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -175,8 +176,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       remembered: new RowCache(),
       // Scenarios stop and set the clock of the embedded database.
       clock: options.database.kind === 'embedded' ? null : new ClockEstimate(),
-      maxDeadLetters: options.settings.deadLetter.maxCount,
-      bufferLimits: options.settings.buffer,
+      bufferLimits: bufferLimitsOf(options.settings),
       costLimits: options.settings.feel,
       get maxRetries() {
         return options.settings.externalTask.maxRetries;
@@ -186,7 +186,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       retryDefaults: retryDefaultsOf(options.settings.externalTask, options.random ?? Math.random),
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);
-        this.deadLetters.counted(written.letters);
+        this.deadLetters.counted({ kept: written.letters, dropped: [] });
         options.committed(written);
       },
       tracer: options.tracer ?? null,
@@ -200,10 +200,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const submit = (this.#submit = this.contents.logging(this.#createSubmit()));
     this.commands = new InstanceCommands(submit);
     this.tasks = this.#createTasks(submit, batchOptions);
-    this.starts = new ProcessStarts(submit, options.database, options.settings.feel, this.contents);
+    this.deadLetters = this.#createDeadLetters(submit);
+    this.starts = new ProcessStarts({ ...options, submit, contents, letters: this.deadLetters });
     this.reruns = new Reruns(submit, options);
     this.requests = new StartRequests({ ...this.#publicationDeps(), ...options, submit, contents });
-    this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });
     this.sent = this.#createSent(submit);
@@ -242,6 +242,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { database, deployments, settings, meter, log } = this.#options;
     return new DeadLetters({
       requestOf: async (delivery, isCorrected) => {
+        if (delivery.module === '') return publicationRequest(this.#publicationDeps(), delivery, 0, null);
         const route = this.#routeOf(delivery);
         const { request } = await this.#prepare(route, { ...delivery, hasSendersKey: true }, 'stored');
         return asReplay(route, request, isCorrected);
@@ -283,11 +284,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   #createBuffer(submit: SubmitTurn): MessageBuffer {
-    const { database, settings, meter, log } = this.#options;
+    const { database, meter, log } = this.#options;
     return new MessageBuffer({
       requestOf: (message) => this.#bufferedRequest(message),
       left: (id) => this.#held.left(id),
-      maxDeadLetters: settings.deadLetter.maxCount,
       countLetters: (counts) => this.deadLetters.counted(counts),
       database,
       submit,
@@ -310,7 +310,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #createQueued(submit: SubmitTurn): QueuedMessages {
     const { database, deployments, settings, meter, log } = this.#options;
     return new QueuedMessages({
-      prepare: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, 'awaited'),
+      prepare: (delivery, ownKey) => this.#prepare(this.#routeOf(delivery), delivery, 'awaited', ownKey),
       take: (message) => this.#take(message),
       buffered: (answer) => this.buffer.kept(answer),
       deadLetters: this.deadLetters,
@@ -478,7 +478,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return withEventFacts(route.channel, delivery, await this.#reader.read(model, route.channel, delivery));
   }
 
-  /** @param storedKey the key under which the message was buffered */
+  /** @param storedKey the key under which the message was buffered, or that its consumer has made up */
   async #prepare(
     route: ChannelRoute,
     delivery: InboundDelivery,
@@ -510,7 +510,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const request = content === undefined ? plan : { content, ...plan };
     const { maxDurationMs } = this.#options.settings.buffer;
     const mayBuffer = arrival === 'awaited' || arrival === 'unawaited';
-    let buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
+    let buffer = mayBuffer
+      ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs, storedKey)
+      : null;
     const isHeld = requestId !== null && route.channel.bufferMs !== undefined;
     if (buffer !== null && isHeld) buffer = asHeld(buffer);
     if (buffer !== null && !isAwaited && ackMode === 'on-complete') buffer = asUnawaited(buffer);

@@ -2,7 +2,8 @@
  * Takes messages out of the buffer: delivers them, expires them, discards them. See docs/reference/messages.md.
  *
  * U1 A buffered message is delivered by an ordinary turn, which locks its row and settles it in the same commit.
- * U2 A message that is given up becomes a dead letter in the transaction that deletes it, if its channel asks for that.
+ * U2 A message that is given up becomes a dead letter in the transaction that deletes it, even beyond their limit, at
+ *    which the buffer takes no new one. Only a publication may just go: once it was received, or its time to live is over.
  * U3 A message that is refused permanently is given up at once, so that it does not block its queue.
  */
 import { EngineError } from '../../base/engine-error.ts';
@@ -10,7 +11,6 @@ import { heapLimits } from '../../base/heap-limits.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { markedLike } from '../../base/new-id.ts';
 import { isTooEarly } from '../commit/apply/buffered-turns.ts';
-import { writeLetters, type LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
   countBufferedMessages,
@@ -21,12 +21,13 @@ import {
   type BufferCheck,
 } from '../store/buffer/checks.ts';
 import { deleteBufferedMessages, readBufferedMessage, type StoredMessage } from '../store/buffer/messages.ts';
+import { insertDeadLetters } from '../store/dead-letters.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { isPermanentMessageRefusal, messageLetter } from '../turns/dead-letter.ts';
 import type { BufferPort, BufferSweep, SettledTurn } from '../turns/ports.ts';
-import { isKeyOfRequest } from '../turns/request-note.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+import type { LetterCounts } from './dead-letter-report.ts';
 
 export interface MessageBufferOptions {
   readonly database: Database;
@@ -35,7 +36,6 @@ export interface MessageBufferOptions {
   readonly requestOf: (message: StoredMessage) => Promise<TurnRequest>;
   /** This is called when a message has been delivered or given up. */
   readonly left: (id: string) => void;
-  readonly maxDeadLetters: number;
   readonly countLetters: (counts: LetterCounts) => void;
   readonly meter: Meter;
   readonly log: Log;
@@ -88,17 +88,12 @@ export class MessageBuffer implements BufferPort {
   }
 
   async sweep(): Promise<BufferSweep> {
-    const { database, log } = this.#options;
+    const { database } = this.#options;
     const expired = await this.#giveUp((runner) => deleteExpiredMessages(runner, EXPIRY_BATCH), expiry);
     const lost = expired.filter(({ receivedBy }) => receivedBy.length === 0);
-    if (lost.length > 0) {
-      this.#count('expired', lost.length);
-      const channels = [...new Set(lost.map(({ channel }) => channel))].slice(0, 10);
-      log.warn('buffer.expired', { count: lost.length, channels });
-    }
+    if (lost.length > 0) this.#count('expired', lost.length);
     const recheckCount = await recheckBufferedMessages(database, RECHECK_BATCH);
-    const isCutShort =
-      expired.length === EXPIRY_BATCH || expired.some(({ isDeadLettered }) => isDeadLettered);
+    const isCutShort = expired.length === EXPIRY_BATCH || !expired.every(isPublication);
     if (isCutShort || recheckCount === RECHECK_BATCH) return 'more';
     const { waitingCount, isEmpty } = await countBufferedMessages(database);
     this.#waitingCount = waitingCount;
@@ -147,36 +142,31 @@ export class MessageBuffer implements BufferPort {
   }
 
   async #refuse(message: StoredMessage, refusal: EngineError): Promise<void> {
-    const { id, channel } = message;
-    // A person's entry must not make an acknowledged message vanish.
-    const isDeadLettered = message.isDeadLettered || isKeyOfRequest(refusal);
     const remove = async (runner: StatementRunner): Promise<readonly StoredMessage[]> =>
-      (await deleteBufferedMessages(runner, [id])) === 0 ? [] : [{ ...message, isDeadLettered }];
-    if ((await this.#giveUp(remove, () => refusal)).length === 0) return;
-    this.#count('refused', 1);
-    this.#options.log.warn('buffer.refused', { messageId: id, channel, code: refusal.code });
+      (await deleteBufferedMessages(runner, [message.id])) === 0 ? [] : [message];
+    const reason = message.receivedBy.length === 0 ? refusal : null;
+    if ((await this.#giveUp(remove, () => reason)).length > 0) this.#count('refused', 1);
   }
 
+  /** @param reasonOf returns null for a message that needs no dead letter */
   async #giveUp(
     remove: (runner: StatementRunner) => Promise<readonly StoredMessage[]>,
-    reasonOf: (message: StoredMessage) => EngineError,
+    reasonOf: (message: StoredMessage) => EngineError | null,
   ): Promise<readonly StoredMessage[]> {
-    const { database, maxDeadLetters, countLetters } = this.#options;
-    const { messages, counts } = await database.transaction(async (transaction) => {
+    const { database, countLetters } = this.#options;
+    const { messages, kept } = await database.transaction(async (transaction) => {
       const removed = await remove(transaction);
-      const letters = removed
-        .filter(({ isDeadLettered }) => isDeadLettered)
+      const letters = removed.flatMap((message) => {
+        const reason = reasonOf(message);
+        if (reason === null) return [];
         // The letters get no key, so that two buffered messages stay two letters. A replay reads the key from the message.
-        .map((message) => {
-          const letter = messageLetter(message, null, reasonOf(message));
-          return { ...letter, id: markedLike(message.id, letter.id) };
-        });
-      return {
-        messages: removed,
-        counts: await writeLetters(transaction, [], letters, maxDeadLetters).counts,
-      };
+        const letter = messageLetter(message, null, reason);
+        return [{ ...letter, id: markedLike(message.id, letter.id) }];
+      });
+      if (letters.length > 0) await insertDeadLetters(transaction, letters, null);
+      return { messages: removed, kept: letters.map(({ kind }) => kind) };
     });
-    countLetters(counts);
+    countLetters({ kept, dropped: [] });
     return messages;
   }
 
@@ -185,7 +175,13 @@ export class MessageBuffer implements BufferPort {
   }
 }
 
-function expiry({ id, channel }: StoredMessage): EngineError {
+function isPublication({ module }: StoredMessage): boolean {
+  return module === '';
+}
+
+function expiry(message: StoredMessage): EngineError | null {
+  if (isPublication(message)) return null;
+  const { id, channel } = message;
   const text = `The buffered message ${id} on channel ${channel} expired before an instance waited for it.`;
   return new EngineError('SUTRA.BUFFER.EXPIRED', text);
 }

@@ -15,10 +15,12 @@ import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
 import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { DeadLetterKind } from '../store/dead-letters.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import { noteSkippedStart } from '../store/triggers/skipped-starts.ts';
 import { startTimeKey, type DueStartTimer } from '../store/triggers/start-timers.ts';
+import { isPermanentRefusal } from '../turns/dead-letter.ts';
 import type { KeyContents } from '../turns/key-contents.ts';
 import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
@@ -80,17 +82,27 @@ export interface Requester {
 
 type StartStimulus = Extract<Stimulus, { readonly kind: 'start' }>;
 
+export interface ProcessStartsOptions {
+  readonly submit: SubmitTurn;
+  readonly database: StatementRunner;
+  readonly settings: { readonly feel: CostLimits };
+  readonly contents: KeyContents;
+  readonly letters: { hasRoom(kind: DeadLetterKind): Promise<boolean> };
+}
+
 export class ProcessStarts implements StartTimerPort, SignalPort {
   readonly #submit: SubmitTurn;
   readonly #database: StatementRunner;
   readonly #costLimits: CostLimits;
   readonly #contents: KeyContents;
+  readonly #letters: ProcessStartsOptions['letters'];
 
-  constructor(submit: SubmitTurn, database: StatementRunner, costLimits: CostLimits, contents: KeyContents) {
+  constructor({ submit, database, settings, contents, letters }: ProcessStartsOptions) {
+    this.#letters = letters;
     this.#contents = contents;
     this.#database = database;
     this.#submit = submit;
-    this.#costLimits = costLimits;
+    this.#costLimits = settings.feel;
   }
 
   /** @throws EngineError SUTRA.INBOUND.ALIAS_TAKEN and other refusals; nothing is kept then. */
@@ -211,7 +223,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     const target = startTarget(timer, startOf(timer.startEventId, { trigger: timer.trigger }));
     // A past date fires again if Camunda's API restarts its timer, so its key must not stop it.
     const dedup = timer.dueAtMs > timer.begunAtMs ? startTimeKey(timer, timer.dueAtMs) : null;
-    const answer = await this.#submit({ ...turnFor(target, { kind: 'startTimer', ...timer }), dedup });
+    const answer = await this.#submitTrigger({ ...turnFor(target, { kind: 'startTimer', ...timer }), dedup });
     if (answer.kind !== 'refused' || !isStillRunning(answer.error)) return settledTurn(answer);
     const runningInstanceId = String(answer.error.attributes['instanceId']);
     // The count only informs, so it is not part of the turn's commit. A kill here makes it one too low.
@@ -245,7 +257,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
 
   async deliverSignal(signal: DueSignal): Promise<SettledSignal> {
     const { id, name, payload, tenant, target } = signal;
-    const answer = await this.#submit({
+    const answer = await this.#submitTrigger({
       // The signals of one instance share a shard key, so they arrive in the order of their throws.
       shardKey: target.kind === 'instance' ? target.instanceId : String(id),
       dedup: null,
@@ -262,6 +274,17 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       if (notWaitingCodes.has(answer.error.code)) return 'dropped';
     }
     return settledTurn(answer);
+  }
+
+  /** A start that is refused permanently is tried once more to give it up, but only if there is room for its dead letter. */
+  async #submitTrigger(request: TurnRequest): Promise<TurnAnswer> {
+    const { settles } = request;
+    const answer = await this.#submit(request);
+    const isStart = settles?.kind === 'startTimer' || (settles?.kind === 'signal' && settles.start !== null);
+    if (!isStart || answer.kind !== 'refused') return answer;
+    if (!isPermanentRefusal(answer.error) || isStillRunning(answer.error)) return answer;
+    if (!(await this.#letters.hasRoom(settles.kind === 'signal' ? 'signal' : 'timer'))) return answer;
+    return this.#submit({ ...request, settles: { ...settles, mayGiveUp: true } });
   }
 
   /** @throws EngineError of the refusal. */

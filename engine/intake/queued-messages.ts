@@ -36,6 +36,14 @@ import { probeDatabase } from '../store/queries/deployments.ts';
 import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
 import type { TurnRequest } from '../turns/turn.ts';
 import type { DeadLetters } from './dead-letters.ts';
+import {
+  asLetter,
+  fileKeyOf,
+  ownKeyOf,
+  refuseRedelivery,
+  refuseRepeatedFile,
+  repeatedFile,
+} from './repeated-arrivals.ts';
 import type { MessageRate } from './tenants/message-rate.ts';
 
 /** All channels share one probe of the database for this long. */
@@ -58,8 +66,8 @@ export interface QueuedMessagesOptions extends Omit<
   readonly deadLetters: DeadLetters;
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'sync'>;
   readonly rate: MessageRate | null;
-  /** @throws EngineError of the refusal */
-  readonly prepare: (delivery: InboundDelivery) => Promise<PreparedMessage>;
+  /** A message that has no key gets `ownKey`. @throws EngineError of the refusal */
+  readonly prepare: (delivery: InboundDelivery, ownKey: string | null) => Promise<PreparedMessage>;
   /** @throws EngineError of the refusal */
   readonly take: (message: PreparedMessage) => Promise<InboundOutcome | BufferedOutcome>;
   /** One channel may have at most this many waiting messages. */
@@ -92,10 +100,13 @@ export class QueuedMessages implements QueuePort {
     });
     this.loop = new WaitingLoop({
       ...options,
-      keepRefused: (id, delivery, refusal) => options.deadLetters.keepWaiting(id, delivery, refusal),
+      keepRefused: (id, delivery, refusal) =>
+        options.deadLetters.keepWaiting(id, asLetter(delivery, refusal), refusal),
       requestOf: async (delivery) => {
         const leave = await this.#decoding.enter(1);
-        return (await options.prepare(delivery).finally(leave)).request;
+        const { request } = await this.#prepare(delivery).finally(leave);
+        await refuseRepeatedFile(database, delivery, request);
+        return request;
       },
       count: async () => {
         await this.#count();
@@ -153,8 +164,11 @@ export class QueuedMessages implements QueuePort {
     const values: AliasValue[] = isOrdered && orderKey !== undefined ? [{ name: '', value: orderKey }] : [];
     let prepared: () => PreparedMessage;
     try {
-      const message = await this.#options.prepare(delivery);
+      const message = await this.#prepare(delivery);
       if (isOrdered) values.push(...message.orderValues());
+      // Equal files are taken one after the other, also while they wait, so that the second is noticed.
+      const fileKey = fileKeyOf(delivery, message.request);
+      if (fileKey !== null) values.push({ name: '/file', value: fileKey.dedupKey });
       prepared = () => message;
     } catch (refusal) {
       prepared = () => {
@@ -183,8 +197,15 @@ export class QueuedMessages implements QueuePort {
     const refusal = asRefusal(error);
     const route = this.#routeOf(delivery);
     return (
-      route !== undefined && (await this.#options.deadLetters.store(route, delivery, refusal)) !== refusal
+      route !== undefined &&
+      (await this.#options.deadLetters.store(route, asLetter(delivery, refusal), refusal)) !== refusal
     );
+  }
+
+  async #prepare(delivery: InboundDelivery): Promise<PreparedMessage> {
+    const message = await this.#options.prepare(delivery, ownKeyOf(delivery));
+    refuseRedelivery(delivery, message.request);
+    return message;
   }
 
   async #deliver(
@@ -200,9 +221,12 @@ export class QueuedMessages implements QueuePort {
     if (waiting !== undefined && keys.length > 0 && (await hasWaitingKey(database, keys)).isWaiting)
       return { obstacle: 'an earlier message with its key waits', needsPlace: false };
     try {
-      if (waiting === undefined || waiting.startCount === 0) return await take(message);
-      // The message is still tried, because it may be a duplicate or belong to a running instance.
-      return await take({ ...message, request: withoutPlace(request) });
+      // Behind waiting starts, the message is still tried, because it may be a duplicate or belong to a running instance.
+      const isBehind = waiting !== undefined && waiting.startCount > 0;
+      const outcome = await take(isBehind ? { ...message, request: withoutPlace(request) } : message);
+      if (outcome.isDuplicate && outcome.isOwnRepeat !== true && fileKeyOf(delivery, request) !== null)
+        throw repeatedFile();
+      return outcome;
     } catch (error) {
       if (!ROOM_CODES.has(errorLabel(error))) throw error;
       return { obstacle: errorLabel(error), needsPlace: needsPlace(error) };

@@ -1,5 +1,5 @@
 /**
- * The retention sweep deletes expired dedup keys, receipts, ended instances, history, dead letters and obsolete incidents.
+ * The retention sweep deletes expired dedup keys, receipts, ended instances, history, runs and resolved incidents.
  * Every replica runs one without a leader, and they skip each other's locked rows.
  *
  * T1 A sweep is many small transactions with a pause after each, so turns never queue behind it.
@@ -19,7 +19,6 @@ import {
   purgeAttempts,
   purgeAuditEntries,
   purgeBlocks,
-  purgeDeadLetters,
   purgeEndedUserTasks,
   purgeErasedKeys,
   purgeEvents,
@@ -36,23 +35,24 @@ import {
   purgeTaskKeys,
   purgeWorkers,
 } from '../store/maintenance/purge.ts';
-import { purgeEndedRuns, purgeIdleRuns } from '../store/runs/purge.ts';
+import { purgeEndedRuns } from '../store/runs/purge.ts';
 import { KEY_WATCH_RETENTION_MS, purgeKeyWatches, purgeWatchedKeys } from '../store/tasks/key-watches.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { IdleRuns } from './idle-runs.ts';
 import { ProcessRetention } from './process-retention.ts';
 import { errorLabel } from './refusal.ts';
 import { Sweep, type SweptRows } from './sweep.ts';
 
 export interface RetentionOptions {
   readonly database: Database;
-  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'run' | 'history' | 'deadLetter' | 'audit'>;
+  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'run' | 'history' | 'audit'>;
   readonly log: Log;
   /** Spreads the replicas' sweeps. Default: `Math.random`. */
   readonly random?: () => number;
 }
 
 /**
- * Instances and dead letters are purged in smaller batches, because they take more data along. Both sizes are those of a
+ * Instances are purged in smaller batches, because they take more data along. Both sizes are those of a
  * sweep's first batch, and guesses at tens of milliseconds.
  */
 const INSTANCE_BATCH = 200;
@@ -81,6 +81,7 @@ export class Retention implements Service {
   readonly #random: () => number;
   readonly #loop: WakeLoop;
   readonly #ofProcesses: ProcessRetention;
+  readonly #idleRuns = new IdleRuns();
   readonly #stopping = new AbortController();
   #isFirst = true;
 
@@ -111,7 +112,7 @@ export class Retention implements Service {
     const { database, settings, log } = this.#options;
     const sweep = new Sweep(database, log, this.#stopping.signal);
     await this.#purgeInstances(sweep);
-    for (const rows of rowsAfterInstances(settings)) await sweep.purge(rows);
+    for (const rows of rowsAfterInstances(settings, this.#idleRuns)) await sweep.purge(rows);
     await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
     await sweep.recordProgress();
     const { subjects: _subjects, blocks: _blocks, ...swept } = sweep.counts;
@@ -149,18 +150,14 @@ export class Retention implements Service {
 }
 
 /** These purges follow that of the instances, so that a history with the same retention goes in the same sweep. */
-function rowsAfterInstances({
-  inbox,
-  instance,
-  run,
-  history,
-  deadLetter,
-  audit,
-}: RetentionOptions['settings']): SweptRows[] {
+function rowsAfterInstances(
+  { inbox, instance, run, history, audit }: RetentionOptions['settings'],
+  idleRuns: IdleRuns,
+): SweptRows[] {
   return [
     rowsOf('taskValues', 'task_value', purgeTaskValues, 0, INSTANCE_BATCH),
     rowsOf('runRows', 'run', purgeEndedRuns, run.retentionMs),
-    rowsOf('runRows', 'run (idle)', purgeIdleRuns, run.idleRetentionMs),
+    idleRuns.rows(run.idleRetentionMs, ROW_BATCH),
     rowsOf('historyRows', 'history', purgeHistory, history.retentionMs),
     rowsOf('historyRows', 'instance_event', purgeEvents, LAST_EVENTS_RETENTION_MS),
     rowsOf('inboxRows', 'inbox', purgeInbox, inbox.retentionMs),
@@ -169,7 +166,6 @@ function rowsAfterInstances({
     rowsOf('receipts', 'receipt', purgeReceipts, inbox.retentionMs),
     rowsOf('receipts', 'task_attempt', purgeAttempts, inbox.retentionMs),
     rowsOf('blocks', 'policy_block', purgeBlocks, inbox.retentionMs),
-    rowsOf('deadLetters', 'dead_letter', purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
     rowsOf('incidents', 'incident', purgeIncidents, instance.retentionMs),
     rowsOf('endedUserTasks', 'ended_user_task', purgeEndedUserTasks, instance.retentionMs),
     rowsOf('camundaKeys', 'camunda_key', purgeCamundaKeys, inbox.retentionMs),

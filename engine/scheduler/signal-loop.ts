@@ -8,7 +8,7 @@
  * D1 An instance gets its signals in the order in which they were thrown, unless a turn has to be repeated.
  * D2 If the instance no longer waits or has ended, the delivery is deleted. That is not a failure.
  * D3 The deliveries of a failed instance are held until its repair, whose commit wakes this loop.
- * D4 A start that is refused permanently is given up and becomes a dead letter.
+ * D4 A start that is refused permanently becomes a dead letter. While those have no room, it is tried again.
  */
 import { dueSignalDeliveries, isSignalDue, type DueSignal } from '../store/triggers/signals.ts';
 import type { SignalPort } from '../turns/ports.ts';

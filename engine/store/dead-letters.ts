@@ -2,12 +2,12 @@
  * Stores dead letters: inputs that could not be processed, and are kept for an operator.
  *
  * L1 Each letter has one open incident, with the letter's own id, until the letter is deleted.
- * L2 A letter is deleted by the commit that replays it, by an operator, or by retention.
+ * L2 A letter is deleted by the commit that replays it, or by an operator. It never expires.
  * L3 Every update of a letter raises `attempts`, so locking it by id and `attempts` proves that it is unchanged.
  */
 import * as lists from '../../base/operate/list-filters.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import { returningIds, returningNothing } from './driver/returning.ts';
+import { returningIds, returningNothing, returningOne } from './driver/returning.ts';
 import { storableText } from './driver/storable-text.ts';
 import { QUEUE_NOTICES, reportIncidents, RETURNING_INCIDENT, type WithIncident } from './raised-incidents.ts';
 
@@ -48,7 +48,7 @@ export const INSERT_DEAD_LETTERS = {
   text: `
 WITH room AS (
   SELECT $17::integer - count(*) AS left_over
-  FROM (SELECT FROM dead_letter LIMIT $17::integer) AS counted
+  FROM (SELECT FROM dead_letter LIMIT COALESCE($17::integer, 0)) AS counted
 ), kept AS (
   INSERT INTO dead_letter AS d (id, kind, tenant, module, channel, message_key, signal_name, deployment_id, process_id,
     start_event_id, trigger, headers, content_type, body, code, message)
@@ -58,7 +58,7 @@ WITH room AS (
     $9::text[], $10::text[], $11::integer[], $12::jsonb[], $13::text[], $14::bytea[], $15::text[], $16::text[])
     WITH ORDINALITY AS l (id, kind, tenant, module, channel, message_key, signal_name, deployment_id, process_id,
       start_event_id, trigger, headers, content_type, body, code, message, number)
-  WHERE l.number <= (SELECT left_over FROM room)
+  WHERE $17::integer IS NULL OR l.number <= (SELECT left_over FROM room)
     OR EXISTS (
       SELECT FROM dead_letter AS e
       WHERE e.tenant = l.tenant AND e.module = l.module AND e.channel = l.channel AND e.message_key = l.message_key
@@ -94,11 +94,12 @@ export interface KeptLetter {
 /**
  * Inserts dead letters with their incidents, and returns those that were kept, which are fewer once there are `maxCount` letters. Concurrent
  * commits do not count each other's.
+ * @param maxCount null for accepted work, whose room was checked before
  */
 export async function insertDeadLetters(
   runner: StatementRunner,
   letters: readonly DeadLetterWrite[],
-  maxCount: number,
+  maxCount: number | null,
 ): Promise<readonly KeptLetter[]> {
   const kept = await runner.run<KeptLetter & WithIncident>(INSERT_DEAD_LETTERS, [
     letters.map((letter) => letter.id),
@@ -122,6 +123,20 @@ export async function insertDeadLetters(
   reportIncidents(runner, kept);
   return kept.map(({ id, attempts }) => ({ id, attempts }));
 }
+
+/** Builds the condition that there are fewer dead letters than this parameter. It counts no further than that. */
+export const hasLetterRoom = (maxCount: string): string =>
+  `(SELECT count(*) FROM (SELECT FROM dead_letter LIMIT ${maxCount}::integer) AS counted) < ${maxCount}::integer`;
+
+export const READ_LETTER_ROOM = {
+  name: 'read_letter_room',
+  text: `
+SELECT ${hasLetterRoom('$1')} AS "hasRoom"`,
+};
+
+export const readLetterRoom = returningOne<{ readonly hasRoom: boolean }, [maxCount: number]>(
+  READ_LETTER_ROOM,
+);
 
 /** Identifies one version of a dead letter, because every update raises `attempts` (L3). */
 export interface LetterKey {

@@ -101,6 +101,7 @@ import * as shownSecrets from './migrations/0098-shown-secrets.ts';
 import * as checkedFiles from './migrations/0099-checked-files.ts';
 import * as packagePolicies from './migrations/0100-package-policies.ts';
 import * as keptTimers from './migrations/0101-kept-timers.ts';
+import * as keptWork from './migrations/0102-kept-work.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -227,4 +228,5 @@ export const migrations: readonly Migration[] = [
   checkedFiles,
   packagePolicies,
   keptTimers,
+  keptWork,
 ];

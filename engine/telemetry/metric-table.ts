@@ -346,7 +346,7 @@ export const metricTable = {
   },
   sutra_dead_letters_dropped_total: {
     kind: 'counter',
-    help: 'Dead letters that were dropped because sutra.dead-letter.max-count was reached, by kind.',
+    help: 'Dead letters that found no room under sutra.dead-letter.max-count, by kind. The sender got the refusal, or the input waits.',
     labels: ['kind'],
   },
   sutra_dead_letters_replayed_total: {

@@ -2,7 +2,6 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
-import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { isKeyOfCall } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute } from '../deployments/routing.ts';
@@ -19,6 +18,7 @@ export function channelBufferPlan(
   message: InboundMessage,
   budget: TurnBudget,
   maxKeepMs: number,
+  fallbackKey: string | null,
 ): BufferPlan | null {
   const { tenant, module, channel } = route;
   if (channel.bufferMs === undefined || !route.hasMessageWaits) return null;
@@ -37,14 +37,12 @@ export function channelBufferPlan(
       ]),
       waitKeys: values.map((value) => waitKeyOf(tenant, channel.name, value)),
       correlationKeys: values,
-      dedupKey: message.dedupKey?.text ?? null,
+      dedupKey: message.dedupKey?.text ?? fallbackKey,
       headers,
       contentType,
       body,
       mayStart: [],
       receivedBy: [],
-      // The sender on a local channel is an instance, and nobody else would hear of the loss.
-      isDeadLettered: channel.keepsDeadLetters || transportKindOf(channel)?.isRemote === false,
     },
     // The operator may have lowered the ceiling since the deployment; `CeilingCheck` logs that.
     keepMs: Math.min(channel.bufferMs, maxKeepMs),
@@ -75,7 +73,7 @@ function laterKeys(
   });
 }
 
-function echoesCall({ stimulus }: Target): boolean {
+export function echoesCall({ stimulus }: Target): boolean {
   return stimulus.kind === 'message' && stimulus.key !== null && isKeyOfCall(stimulus.key);
 }
 
@@ -120,6 +118,5 @@ export function publishedMessage(
     body,
     mayStart: [...new Set(mayStart)].sort(),
     receivedBy: [],
-    isDeadLettered: false,
   };
 }

@@ -172,11 +172,32 @@ export const intakeCodes = {
       'The channel has as many live instances as its max-concurrent-instances allows. The message was not kept.',
     remedy: 'Send it again later. A failed instance holds its place until it is repaired or cancelled.',
   },
+  'SUTRA.INBOUND.REDELIVERED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A broker has delivered a message again that has no key, so its first delivery may have had its effect. It is now a dead letter.',
+    remedy:
+      'Look whether it was taken. Then discard the dead letter, or retry it. To avoid this, give each message an id, or the channel a dedup-key.',
+  },
+  'SUTRA.INBOUND.FILE_REPEATED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'An earlier file with the same name and content was taken, so this one has had no effect.',
+    remedy:
+      'If it is new work, retry its dead letter, or put the file back under another name. Otherwise discard the dead letter.',
+  },
+  'SUTRA.INBOUND.BODY_NOT_KEPT': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning: "A broker's message was too large to take or to keep. Its dead letter has only the headers.",
+    remedy: 'Have the sender send a smaller message, and discard the dead letter. Or retry it with a body.',
+  },
   'SUTRA.INBOUND.BUFFER_FULL': {
     httpStatus: 429,
     retry: 'safe',
     meaning:
-      'No instance waits for the message yet, and the buffer is at the ceiling in attributes.ceiling. The message was not kept.',
+      'No instance waits for the message yet, and the buffer or the dead letters are at the ceiling in attributes.ceiling. The message was not kept.',
     remedy:
       'Send it again later. Find out with `sutra message list` why messages pile up, or raise the ceiling.',
   },
@@ -184,8 +205,8 @@ export const intakeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'A Camunda 8 message was buffered before its channel was deployed, and the channel has auth. It was dropped.',
-    remedy: "Publish the message again, with the channel's credentials.",
+      'A Camunda 8 message was buffered before its channel was deployed, and the channel has auth. It is now a dead letter.',
+    remedy: "Publish the message again, with the channel's credentials, and discard the dead letter.",
   },
   'SUTRA.BUFFER.EXPIRED': {
     httpStatus: 410,
@@ -200,7 +221,7 @@ export const intakeCodes = {
     meaning:
       'While its sender waited, a buffered message expired, was discarded or refused, or was a duplicate under the dedup key of a new version.',
     remedy:
-      'If the channel keeps dead letters, look for it there. Otherwise send it again with the same idempotency key.',
+      'Send it again with the same idempotency key. Unless it was discarded or a duplicate, it is also a dead letter.',
   },
   'SUTRA.BUFFER.NOT_FOUND': {
     httpStatus: 404,

@@ -93,8 +93,13 @@ export interface OutboxSettlement {
   readonly id: string;
 }
 
+interface RefusableStart {
+  /** There is room for a dead letter, so a permanent refusal settles the row. Otherwise the row stays. */
+  readonly mayGiveUp?: true;
+}
+
 /** The row of a signal's delivery to one receiver. */
-export interface SignalSettlement {
+export interface SignalSettlement extends RefusableStart {
   readonly kind: 'signal';
   readonly id: number;
   /** A dead letter needs this description of the start. It is null if the signal is for an existing instance. */
@@ -112,7 +117,7 @@ export interface SignalStart extends LetterStart {
 }
 
 /** A timer that starts instances, as it was read. */
-export interface StartTimerSettlement extends LetterStart, ArmedTime {
+export interface StartTimerSettlement extends LetterStart, ArmedTime, RefusableStart {
   readonly kind: 'startTimer';
   readonly tenant: string;
   readonly module: string;

@@ -102,7 +102,7 @@ describe('settings from their sources', () => {
         isPacked: false,
       },
       history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
-      deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },
+      deadLetter: { maxCount: 10_000 },
       buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000 },
       intake: { maxInFlight: 10_000, maxWaitMs: 2_000 },
       feel: {
@@ -355,7 +355,6 @@ describe('faults of keys and values', () => {
     ['SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS', '0', /from 1 to/],
     ['SUTRA_INSTANCE_RETENTION', 'PT0S', null],
     ['SUTRA_INBOX_RETENTION', 'PT0S', /longer than PT0S/],
-    ['SUTRA_DEAD_LETTER_RETENTION', 'PT0S', /longer than PT0S/],
     ['SUTRA_DEAD_LETTER_MAX_COUNT', '0', null],
     ['SUTRA_DEAD_LETTER_MAX_COUNT', '1000001', /1000000/],
     ['SUTRA_DATA_DIR', ' x', /must be a path/],

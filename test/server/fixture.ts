@@ -46,7 +46,7 @@ export const testSettings = settingsWith({
   inbox: { retentionMs: 604_800_000 },
   instance: { retentionMs: 604_800_000, retentionSweepIntervalMs: 3_600_000 },
   history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
-  deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },
+  deadLetter: { maxCount: 10_000 },
   buffer: { maxDurationMs: 86_400_000, maxCount: 100, maxPerKey: 10 },
   intake: { maxInFlight: 10_000, maxWaitMs: 2_000 },
   feel: defaultCostLimits,

@@ -49,7 +49,7 @@ export function bufferPackage(version = '1.0.0', payments = 'buffer: PT1H'): Rec
       ...Object.keys(processes).map((id) => post(id, id === 'batch' ? 'buffer: PT1H' : '')),
       post('payments', payments),
       post('unbuffered'),
-      post('brief', 'buffer: PT0.05S, dead-letters: true'),
+      post('brief', 'buffer: PT0.05S'),
       '  - { name: inside, transport: local, buffer: PT1H }',
       '  - { name: work, transport: pull }',
       '  - { name: questions, transport: pull }',

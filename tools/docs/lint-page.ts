@@ -215,7 +215,6 @@ A model runs without these entries, but hardly ever as its author meant. Lint re
 | the kind of a BPMN task | The instance passes it at once. | Make it a manual task. |
 | the code of a named error or escalation | Its handler catches every code. | Remove the name. |
 | a deadline's time zone | The time is read in UTC. A timer's computed date fails the instance. | End a time with \`Z\`, and a cron expression with \`UTC\`. |
-| \`dead-letters\` beside \`buffer\` | An expired message is dropped. | Write \`dead-letters: false\`. |
 
 Where a caller or a merged result may bring variables of any name, lint reports a decision's input only if the task gives other inputs, or if the process has a field of that name.
 Of these entries, a model that was made for another engine is checked only for decision inputs, codes and time zones.

@@ -957,7 +957,6 @@ export type Retention = {
   idleRunMs: number;
   operationMs: number;
   workerMs: number;
-  deadLetterMs: number;
   auditMs: number;
 };
 

@@ -171,10 +171,6 @@ export const lintCodes = {
     'Advice: only the instance or only the message can compute a correlation key, so no message finds the wait by it.',
     'Write the instance’s key as the alias’s `expression`, and the key in the message as its `message`.',
   ),
-  'SUTRA.LINT.BUFFER_DROPS_MESSAGES': mistake(
-    'Advice: a channel has a `buffer` and keeps no dead letters, so a message that it has accepted is lost when it expires.',
-    'Add `dead-letters: true`. With `dead-letters: false`, this advice is not given.',
-  ),
   'SUTRA.LINT.CODE_MISSING': mistake(
     'Advice: a handler’s error or escalation has a name but no code. Only codes are compared, so the handler catches all.',
     'Add the code. If the handler should catch all, remove the name.',

@@ -20,7 +20,6 @@ import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkNullValues } from '../nulls/check-values.ts';
 import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
-import { checkDroppingBuffers } from '../omissions/dropping-buffers.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkSentZones, checkZonedStoreKeys } from '../omissions/sent-zones.ts';
@@ -97,7 +96,6 @@ const packageChecks: readonly LintCheck[] = [
   checkCalledCompensation,
   checkMessageWaits,
   checkOneSidedAliases,
-  checkDroppingBuffers,
   checkLiteralRequests,
   checkUnusedChannels,
   checkUnusedBuffers,

@@ -168,7 +168,11 @@ export const channelFields = {
   task: only({ transports: ['pull'] }, task, 'the task options.'),
   buffer: only(receiver, buffer, 'how long to keep a message that comes early.'),
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
-  'dead-letters': only({ ...remote, role: 'receiving' }, flag, 'whether refused messages are kept.'),
+  'dead-letters': only(
+    { ...remote, role: 'receiving' },
+    flag,
+    'whether messages are kept that are refused when they arrive.',
+  ),
   cloudevents: only({ ...remote, role: 'sending' }, cloudEvents, 'sends each message as a CloudEvent.'),
   'max-concurrent-requests': only(
     { ...remote, role: 'sending' },

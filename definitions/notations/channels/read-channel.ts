@@ -57,14 +57,11 @@ export function readChannel(
   const kafka = transport.broker?.isPartitioned && readKafka(entry, channel);
   const client = transport.bindForm === 'address' && readHttpClient(entry, channel);
   if (name === null) return null;
-  // A local channel always keeps its expired messages.
-  const dropsExpired = transport.isRemote && entry.has('buffer') && !channel.keepsDeadLetters;
   return {
     name,
     transport: transport.name,
     ...channel,
     ...client,
-    ...(dropsExpired && !entry.has('dead-letters') && { dropsExpiredByDefault: true }),
     ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats) } }),
     ...(computedTarget && { computedTarget }),
   };

@@ -3,6 +3,7 @@
  *
  * B1 A message never overtakes an older one of its queue. It is buffered after it, even if an instance waits.
  * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
+ *    While the dead letters are at their limit, a channel's message is refused too, because it might become one.
  * B3 A repetition of a message that is still buffered is a duplicate. So is a person's request with its key.
  */
 import { EngineError } from '../../../base/engine-error.ts';
@@ -148,10 +149,12 @@ export class BufferedTurns implements BufferWrites {
     const { limits, room } = this.#state;
     const { id, channel } = plan.message;
     const waitingCount = older.reduce((sum, group) => sum + (isWaiting(group) ? group.count : 0), 0);
-    if (waitingCount >= limits.maxPerKey) return bufferFull(channel, 'max-per-key', limits.maxPerKey);
+    if (waitingCount >= limits.maxPerKey) return bufferFull(channel, 'buffer.max-per-key', limits.maxPerKey);
     if (room === null) this.#needs.lacksBufferRoom = true;
-    else if (this.inserts.filter(isWaiting).length >= room) {
-      return bufferFull(channel, 'max-count', limits.maxCount);
+    else if (this.inserts.filter(isWaiting).length >= room.room) {
+      return bufferFull(channel, 'buffer.max-count', limits.maxCount);
+    } else if (!room.hasLetterRoom && plan.inboxKeys === null) {
+      return bufferFull(channel, 'dead-letter.max-count', limits.maxDeadLetters);
     }
     this.#insert(plan, []);
     return { kind: 'buffered', messageId: id, isDuplicate: false };
@@ -172,10 +175,15 @@ function isWaiting({ receivedBy }: Pick<BufferedMessage, 'receivedBy'>): boolean
   return receivedBy.length === 0;
 }
 
-function bufferFull(channel: string, key: 'max-count' | 'max-per-key', limit: number): AppliedTurn {
-  const ceiling = `sutra.buffer.${key}`;
-  const which = key === 'max-count' ? 'messages' : 'messages with the same key';
-  const text = `The message on channel ${channel} would have to wait, and the buffer already holds the ${String(limit)} ${which} that ${ceiling} allows.`;
+const countedBy = {
+  'buffer.max-count': 'buffered messages',
+  'buffer.max-per-key': 'buffered messages with the same key',
+  'dead-letter.max-count': 'dead letters',
+};
+
+function bufferFull(channel: string, key: keyof typeof countedBy, limit: number): AppliedTurn {
+  const ceiling = `sutra.${key}`;
+  const text = `The message on channel ${channel} would have to wait, and the engine already holds the ${String(limit)} ${countedBy[key]} that ${ceiling} allows.`;
   const attributes = { ceiling, limit, channel, retryable: true };
   return { kind: 'refused', error: new EngineError('SUTRA.INBOUND.BUFFER_FULL', text, { attributes }) };
 }

@@ -1,5 +1,6 @@
 /** Reads the message buffer for a batch. Only a batch with a message that may be buffered, or with a request that may have its key, does this. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Settings } from '../../../config/settings.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   findBufferedDuplicates,
@@ -7,6 +8,7 @@ import {
   readBufferQueues,
   readBufferRoom,
   type BufferedDuplicate,
+  type BufferRoom,
   type MessageGroup,
   type SharedKey,
 } from '../../store/buffer/messages.ts';
@@ -17,6 +19,14 @@ import { inboxText } from '../apply/key-texts.ts';
 export interface BufferLimits {
   readonly maxCount: number;
   readonly maxPerKey: number;
+  readonly maxDeadLetters: number;
+}
+
+export function bufferLimitsOf({
+  buffer,
+  deadLetter,
+}: Pick<Settings, 'buffer' | 'deadLetter'>): BufferLimits {
+  return { maxCount: buffer.maxCount, maxPerKey: buffer.maxPerKey, maxDeadLetters: deadLetter.maxCount };
 }
 
 export class BufferState {
@@ -25,8 +35,8 @@ export class BufferState {
   readonly queues = new Map<string, MessageGroup[]>();
   /** The keys are made by `inboxText`. */
   readonly duplicates = new Map<string, BufferedDuplicate>();
-  /** This many more messages may be buffered. It is null until a turn needs to know. */
-  room: number | null = null;
+  /** The room is null until a turn needs to know it. */
+  room: BufferRoom | null = null;
   readonly #runner: StatementRunner;
 
   constructor(runner: StatementRunner, limits: BufferLimits) {
@@ -52,6 +62,6 @@ export class BufferState {
   }
 
   async readRoom(): Promise<void> {
-    this.room = await readBufferRoom(this.#runner, this.limits.maxCount);
+    this.room = await readBufferRoom(this.#runner, this.limits.maxCount, this.limits.maxDeadLetters);
   }
 }

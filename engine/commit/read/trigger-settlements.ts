@@ -7,7 +7,7 @@
  * S2 A start timer advances to its next due time when it fires, or when its start is refused permanently.
  * S3 A row whose turn may succeed later is unchanged.
  * S4 A start that is refused permanently becomes a dead letter, because there is no caller to tell. A time that
- *    `overlap: skip` leaves out does not.
+ *    `overlap: skip` leaves out does not. The row stays until a turn comes that has found room for the letter.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
@@ -95,8 +95,9 @@ export class TriggerOutcomes implements SettledTriggers {
     if (settles.kind === 'signal' && error.code === 'SUTRA.INBOUND.INSTANCE_FAILED') {
       this.heldIds.push(settles.id);
     } else if (isPermanentRefusal(error)) {
-      this.settle(settles);
       const letter = isStillRunning(error) ? null : startLetter(settles, error);
+      if (letter !== null && settles.mayGiveUp !== true) return;
+      this.settle(settles);
       if (letter !== null) this.letters.push(letter);
     }
   }

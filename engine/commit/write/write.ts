@@ -8,6 +8,7 @@ import type { Buffering } from '../../deployments/buffering.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking } from '../../ports/transport.ts';
 import { deleteWaiting } from '../../store/buffer/waiting.ts';
+import type { DeadLetterKind } from '../../store/dead-letters.ts';
 import type { Transaction } from '../../store/driver/database.ts';
 import { deleteAliases, insertAliases } from '../../store/instances/aliases.ts';
 import {
@@ -48,7 +49,7 @@ import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts'
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
 import type { TurnTime } from '../apply/turn-time.ts';
-import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
+import { writeLetters } from '../read/dead-letter-settlements.ts';
 import { InsertedValues, type LargeValues, type StoredIds } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
@@ -108,8 +109,6 @@ export interface WriteOptions {
   readonly largeValues: LargeValues;
   /** This maps each instance to the large values that its snapshot referred to when it was read. */
   readonly valueIds: ReadonlyMap<string, StoredIds>;
-  /** `sutra.dead-letter.max-count`. */
-  readonly maxDeadLetters: number;
   readonly buffering: Buffering;
 }
 
@@ -126,7 +125,7 @@ export interface Written {
   /** The instances whose tasks were withdrawn, which may have ended locks. */
   readonly withdrawnFrom: readonly InstanceOrigin[];
   /** The dead letters of starts that were refused permanently. */
-  readonly letters: LetterCounts;
+  readonly letters: readonly DeadLetterKind[];
   /** Instances that wait for a call, as they were written. */
   readonly waiting: readonly CachedInstance[];
 }
@@ -169,11 +168,11 @@ export function writeBatch(
   const migrations = writeMigrations(transaction, changed, options.models);
   const triggers = writeTriggers(transaction, changed, settled.triggers);
   const { deadLetterIds, triggers: settledTriggers } = settled;
-  const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
+  const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters);
   const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
   const ofRuns = writeRuns(transaction, settled.ends);
   if (settled.items.length > 0) others.push(settleOperationItems(transaction, settled.items));
-  const awaited = parts.concat(records, withdrawals, triggers.writes, letters.writes);
+  const awaited = parts.concat(records, withdrawals, triggers.writes, letters);
   if (awaited.length === 0 && !changed.some(takesUniqueAlias)) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
   // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
@@ -191,7 +190,7 @@ export function writeBatch(
         ? await migrations.fetchable
         : sumOf([await migrations.fetchable, await released, await ofRuns]),
     withdrawnFrom,
-    letters: await letters.counts,
+    letters: settledTriggers.letters.map(({ kind }) => kind),
     waiting,
   }));
 }

@@ -168,8 +168,8 @@ export async function recheckBufferedMessages(runner: StatementRunner, limit: nu
 }
 
 /**
- * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check from before its expiry is open (C2). Only
- * dead letters need their bodies. One run returns about 8 MiB of bodies, and always the first, whatever its size.
+ * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check from before its expiry is open (C2). A
+ * publication becomes no dead letter, so it needs no body. One run returns about 8 MiB of bodies, and always the first, whatever its size.
  */
 export const DELETE_EXPIRED_MESSAGES = {
   name: 'delete_expired_messages',
@@ -180,7 +180,7 @@ WHERE id = ANY(ARRAY(
   FROM (
     SELECT id, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before
     FROM (
-      SELECT id, CASE WHEN is_dead_lettered THEN octet_length(body) ELSE 0 END AS bytes
+      SELECT id, CASE WHEN module <> '' THEN octet_length(body) ELSE 0 END AS bytes
       FROM buffered_message AS m
       WHERE expires_at <= now()
         AND NOT EXISTS (
@@ -192,7 +192,7 @@ WHERE id = ANY(ARRAY(
     ) AS expired
   ) AS summed
   WHERE bytes_before < 8 * 1024 * 1024))
-RETURNING ${MESSAGE_COLUMNS.replace(' body,', ` CASE WHEN is_dead_lettered THEN body ELSE '' END AS body,`)}`,
+RETURNING ${MESSAGE_COLUMNS.replace(' body,', ` CASE WHEN module <> '' THEN body ELSE '' END AS body,`)}`,
 };
 
 export async function deleteExpiredMessages(

@@ -8,7 +8,8 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
-import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
+import { hasLetterRoom } from '../dead-letters.ts';
+import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import { INBOX_KEYS, openDigest, type InboxKey, type StoredDigest } from '../instances/inbox.ts';
 import { guardKey } from '../instances/writes.ts';
@@ -32,7 +33,6 @@ export interface BufferedMessage {
   readonly mayStart: readonly string[];
   /** These processes have received the publication. */
   readonly receivedBy: readonly string[];
-  readonly isDeadLettered: boolean;
   /** The ids of the instances that the message starts follow from this one. Default: `id`. */
   readonly causeId?: string | null;
   /** A repetition is compared with this. It is only written, and a message that is read has `hasSendersKey` for it. */
@@ -52,7 +52,7 @@ export interface BufferedWrite extends BufferedMessage {
 export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
   lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
   content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
-  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId",
+  cause_id AS "causeId",
   CASE WHEN content_digest IS NOT NULL THEN true WHEN NOT may_be_unhashed THEN false END AS "hasSendersKey"`;
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
@@ -236,7 +236,7 @@ SELECT $1::integer - CASE
   ELSE (
     SELECT count(*)
     FROM (SELECT FROM buffered_message WHERE recheck_at IS NOT NULL AND position > 0 LIMIT $1::integer) AS counted)
-  END AS room
+  END AS room, ${hasLetterRoom('$2')} AS "hasLetterRoom"
 FROM (
   SELECT COALESCE(
     (SELECT position FROM buffered_message WHERE recheck_at IS NOT NULL ORDER BY position DESC LIMIT 1)
@@ -245,11 +245,16 @@ FROM (
 ) AS s`,
 };
 
-/** Returns a lower bound on how many more messages may wait. Concurrent commits do not count each other's. */
-export async function readBufferRoom(runner: StatementRunner, maxCount: number): Promise<number> {
-  const [row] = await runner.run<{ room: number }>(READ_BUFFER_ROOM, [maxCount]);
-  return row?.room ?? 0;
+export interface BufferRoom {
+  /** At least so many more messages may wait. */
+  readonly room: number;
+  readonly hasLetterRoom: boolean;
 }
+
+/** Concurrent commits do not count each other's messages. */
+export const readBufferRoom = returningOne<BufferRoom, [maxCount: number, maxDeadLetters: number]>(
+  READ_BUFFER_ROOM,
+);
 
 const list = (column: string): string => `ARRAY(SELECT jsonb_array_elements_text(${column}))`;
 
@@ -258,15 +263,15 @@ export const INSERT_BUFFERED_MESSAGES = {
   name: 'insert_buffered_messages',
   text: `
 INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-  content_type, body, may_start, received_by, is_dead_lettered, cause_id, content_digest, expires_at, recheck_at)
+  content_type, body, may_start, received_by, cause_id, content_digest, expires_at, recheck_at)
 SELECT m.id, m.tenant, m.module, m.channel, ${list('m.lookup_keys')}, ${list('m.correlation_keys')},
   m.dedup_key, m.headers, m.content_type, m.body, ${list('m.may_start')}, ${list('m.received_by')},
-  m.is_dead_lettered, m.cause_id, m.content_digest, now() + m.keep_ms * interval '1 millisecond',
+  m.cause_id, m.content_digest, now() + m.keep_ms * interval '1 millisecond',
   CASE WHEN m.received_by = '[]' THEN now() + interval '10 seconds' END
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jsonb[], $7::text[], $8::text[],
-  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[], $15::uuid[], $16::text[])
+  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::double precision[], $14::uuid[], $15::text[])
   WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, cause_id, content_digest, number)
+    content_type, body, may_start, received_by, keep_ms, cause_id, content_digest, number)
 ORDER BY m.number
 ${guardKey('(tenant, module, channel, dedup_key) WHERE dedup_key IS NOT NULL', 'body')}`,
 };
@@ -289,7 +294,6 @@ export function insertBufferedMessages(
     rows.map((row) => runner.cipher.seal(row.body, row.tenant)),
     rows.map((row) => JSON.stringify(row.mayStart)),
     rows.map((row) => JSON.stringify(row.receivedBy)),
-    rows.map((row) => row.isDeadLettered),
     rows.map((row) => row.keepMs),
     rows.map((row) => row.causeId ?? null),
     rows.map((row) => runner.cipher.seal(row.contentDigest ?? null, row.tenant)),

@@ -366,23 +366,6 @@ export const PURGE_RELEASES: Statement = {
 /** Purges withdrawn releases. A release that is merely unused stays, because a rollback may need it. */
 export const purgeReleases = purgeOf(PURGE_RELEASES);
 
-/** Uses `dead_letter_updated` and `incident_subject`. */
-export const PURGE_DEAD_LETTERS: Statement = {
-  name: 'purge_dead_letters',
-  text: walking({
-    table: 'dead_letter',
-    time: 'updated_at',
-    returning: 'id',
-    alongside: `, resolved AS (
-      UPDATE incident
-      SET resolved_at = now()
-      WHERE subject_id = ANY(ARRAY(SELECT id FROM gone)) AND kind = 'dead-letter' AND resolved_at IS NULL)`,
-  }),
-};
-
-/** Purges dead letters that have not changed during the retention, and resolves their incidents. */
-export const purgeDeadLetters = purgeOf(PURGE_DEAD_LETTERS);
-
 /** Uses `audit_entry_at`. */
 export const PURGE_AUDIT_ENTRIES: Statement = {
   name: 'purge_audit_entries',

@@ -1,4 +1,4 @@
-/** Purges expired runs, with their jobs and their remaining tasks and incidents. */
+/** Purges expired runs, with their jobs, their remaining tasks and their resolved incidents. */
 import type { Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import {
@@ -13,6 +13,11 @@ import {
 
 /** This condition holds for a run `r` if a worker has one of its tasks, or can get one. */
 const HAS_WORK = `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = r.id AND t.state <> 'failed' AND NOT t.held OFFSET 0)`;
+
+/** This condition holds for a run `r` that waits for a person. */
+const HAS_INCIDENT = `EXISTS (SELECT FROM incident AS i WHERE i.instance_id = r.id AND num_nulls(i.resolved_at) = 1 OFFSET 0)`;
+
+const MAY_GO = `NOT ${HAS_WORK} AND NOT ${HAS_INCIDENT}`;
 
 /** Builds the statement that locks whole runs of a range, until they have $5 rows of runs and jobs together. */
 const locking = (time: string, isOfKind: string, mayGo: string): string => `
@@ -41,23 +46,23 @@ export const LOCK_ENDED_RUNS: Statement = {
   text: locking('ended_at', 'true', `r.ended_at <= ${CUTOFF}`),
 };
 
-/** Uses `run_idle` and `external_task_instance`. It walks by creation, because an index on `updated_at` would slow every job. */
+/** Uses `run_idle`, `external_task_instance` and `incident_instance`. It walks by creation, because an index on `updated_at` would slow every job. */
 export const LOCK_IDLE_RUNS: Statement = {
   name: 'lock_idle_runs',
   text: locking(
     'created_at',
     'num_nonnulls(ended_at) = 0',
-    `r.ended_at IS NULL AND r.updated_at <= ${CUTOFF} AND NOT ${HAS_WORK}`,
+    `r.ended_at IS NULL AND r.updated_at <= ${CUTOFF} AND ${MAY_GO}`,
   ),
 };
 
-/** Uses the indexes by run. A run is kept if one of its tasks has been retried since the run was selected. */
+/** Uses the indexes by run. A run is kept if one of its tasks has been retried, or has failed, since the run was selected. */
 export const DELETE_RUNS: Statement = {
   name: 'delete_runs',
   text: `
 WITH gone AS (
   DELETE FROM run AS r
-  WHERE r.id = ANY ($1::uuid[]) AND NOT ${HAS_WORK}
+  WHERE r.id = ANY ($1::uuid[]) AND ${MAY_GO}
   RETURNING r.id, r.step_count
 ),
 steps AS (DELETE FROM run_step WHERE run_id = ANY (ARRAY(SELECT id FROM gone))),
@@ -97,5 +102,5 @@ function purgeOfRuns(lock: Statement): Purge {
 /** Purges the runs that have succeeded. */
 export const purgeEndedRuns = purgeOfRuns(LOCK_ENDED_RUNS);
 
-/** Purges the runs that have not succeeded, have no work left, and have not changed during the retention. */
+/** Purges the runs that have not succeeded, have neither work nor an open incident, and have not changed during the retention. */
 export const purgeIdleRuns = purgeOfRuns(LOCK_IDLE_RUNS);

@@ -135,10 +135,12 @@ export function modelsHiddenFrom(
   module: string | null,
 ): readonly (PackageModel | null)[] {
   if (covers(administered, { tenant, module, channels: null })) return [];
-  if (deployments.removed.has(tenant) || deployments.holds.hasUnreadable(tenant, module)) return [null];
+  // The dead letter of a Camunda 8 publication has an empty module, and is for all modules.
+  const named = module === '' ? null : module;
+  if (deployments.removed.has(tenant) || deployments.holds.hasUnreadable(tenant, named)) return [null];
   const models = deployments.live().map(({ model }) => model);
   return models.filter(
-    ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,
+    ({ identity }) => identity.tenant === tenant && (named ?? identity.module) === identity.module,
   );
 }
 

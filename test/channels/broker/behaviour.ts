@@ -6,6 +6,7 @@ import { eventually } from '../../support/eventually.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { sql } from '../../support/own-servers.ts';
 import type { FarEnd } from './far-ends.ts';
+import { redelivery } from './redelivery.ts';
 import { removedTenant } from './removed-tenant.ts';
 import { filesOf, numbers, numbersIn, Stage, withKeys, type OverRestarts } from './stage.ts';
 import { keyOrder, waitingAndOrder, waitingStarts } from './waiting-and-order.ts';
@@ -33,6 +34,7 @@ export function describeTransport(
       if (end.secureBind) brokerRules(stage);
     });
     if (end.name !== 'http') removedTenant(stage);
+    if (end.name === 'rabbitmq' || end.name === 'mqtt') redelivery(stage);
     ownRules?.(stage);
   });
 }
@@ -317,7 +319,11 @@ function brokerRules(stage: Stage): void {
     const [first] = replicas;
     const keys = { 'ack-mode': 'on-complete', buffer: 'PT1H', 'dedup-key': '=payload.key' };
     const steps = [
-      { wait: 'in', intended: 'ALIAS_CONSTANT', alias: { order: { expression: '="A"', message: '=payload.id' } } },
+      {
+        wait: 'in',
+        intended: 'ALIAS_CONSTANT',
+        alias: { order: { expression: '="A"', message: '=payload.id' } },
+      },
       { reply: '=payload.id' },
     ];
     const files = filesOf('again', { in: { ...end.channel('again-in', 'inbound'), ...keys } }, steps);

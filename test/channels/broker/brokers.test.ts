@@ -270,8 +270,10 @@ for (const end of rabbitMq)
       await stage.relay('giant');
       await stage.peer.publish('giant-in', { body: 'x'.repeat(32 * 2 ** 20 + 1) });
       await eventually(async () => (await channel.checkQueue('giant-refused')).messageCount === 1);
-      assert.deepEqual(await stage.deadLetters('giant'), []);
-      assert.match(stage.engine.log.lines.join('\n'), /broker\.message-rejected.*PAYLOAD_TOO_LARGE/);
+      const [{ id, code }] = await stage.deadLetters('giant');
+      assert.equal(code, 'SUTRA.INBOUND.BODY_NOT_KEPT');
+      const replay = (correction) => stage.engine.post(`/admin/dead-letters/${id}/replay`, correction);
+      assert.deepEqual([(await replay({})).body.code, (await replay({ body: {} })).status], [code, 200]);
     });
 
     it('says so when the broker blocks publishers, and delivers afterwards', async (test) => {

@@ -82,17 +82,65 @@ for (const end of farEnds.file())
         ]);
       });
 
-      it('knows a file by its name and content, and overwrites nothing in done', async () => {
+      it('lets a person decide about a file with the same name and content, and overwrites nothing in done', async () => {
         await stage.relay('again');
         const at = pathIn('again-in');
-        for (const [index, body] of ['{"n":1}', '{"n":1}', '{"n":2}'].entries()) {
+        const countIn = (folder) => (fs.existsSync(at(folder)) ? fs.readdirSync(at(folder)).length : 0);
+        const drops = [
+          ['{"n":1}', 'done', 1],
+          ['{"n":1}', 'failed', 2],
+          ['{"n":2}', 'done', 2],
+        ];
+        for (const [body, folder, count] of drops) {
           fs.writeFileSync(at('.new'), body);
           fs.renameSync(at('.new'), at('daily.json'));
-          await eventually(
-            () => fs.existsSync(at('done')) && fs.readdirSync(at('done')).length === index + 1,
-          );
+          await eventually(() => countIn(folder) === count);
         }
-        assert.equal(await stage.instanceCount('again'), 2);
+        const [{ id, code }] = await stage.deadLetters('again');
+        assert.deepEqual([code, await stage.instanceCount('again')], ['SUTRA.INBOUND.FILE_REPEATED', 2]);
+        await stage.engine.post(`/admin/dead-letters/${id}/replay`, {});
+        assert.equal(await stage.instanceCount('again'), 3);
+      });
+
+      it('takes a claim that comes again, as after a kill, for a duplicate', async () => {
+        await stage.relay('claim', { singleton: true });
+        const at = pathIn('claim-in');
+        fs.mkdirSync(at('.taken'), { recursive: true });
+        for (const count of [1, 2]) {
+          fs.mkdirSync(at('.claim'));
+          fs.writeFileSync(at('.claim', 'a.json'), '{}');
+          fs.renameSync(at('.claim'), at('.taken', 'abandoned'));
+          await eventually(() => fs.readdirSync(at('.taken')).length === 0);
+          assert.equal(fs.readdirSync(at('done')).length, count);
+        }
+        assert.deepEqual([await stage.instanceCount('claim'), await stage.deadLetters('claim')], [1, []]);
+      });
+
+      it('notices a repeated file that has waited for room', async () => {
+        const channel = { ...end.channel('queued-in', 'inbound'), 'max-concurrent-instances': 1 };
+        await stage.engine.deploy(
+          filesOf('queued', { in: channel }, [{ start: 'in' }, { wait: { timer: 'P1D' } }]),
+        );
+        await stage.until('queued', 'up');
+        const at = pathIn('queued-in');
+        for (const [index, name] of ['a.json', 'b.json', 'b.json'].entries()) {
+          fs.writeFileSync(at('.new'), '{}');
+          fs.renameSync(at('.new'), at(name));
+          await eventually(() => fs.existsSync(at('done')) && fs.readdirSync(at('done')).length > index);
+        }
+        const [{ id }] = await stage.rows("SELECT id FROM instance WHERE module = 'queued'");
+        await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+        const { code } = await eventually(async () => (await stage.deadLetters('queued'))[0]);
+        assert.deepEqual([code, await stage.instanceCount('queued')], ['SUTRA.INBOUND.FILE_REPEATED', 2]);
+      });
+
+      it('with csv.per-row, fails a repeated file once, and not each of its rows', async () => {
+        const { at, drop } = await deployRows(stage, 'rerows');
+        for (const path of [at('done', 'a.csv'), at('failed', 'a.csv.error.txt')]) {
+          drop('a.csv', 'id,amount\nA,1\nB,2\n');
+          await appears(path);
+        }
+        assert.deepEqual([await stage.instanceCount('rerows'), await stage.deadLetters('rerows')], [2, []]);
       });
 
       if (process.platform === 'linux')

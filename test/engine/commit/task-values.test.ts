@@ -133,7 +133,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.post(`/sutra/instances/${id}/cancel`, {})).status, 200);
     const sweep = () => {
       const none = { retentionMs: 0 };
-      const settings = settingsWith({ inbox: none, instance: none, history: none, deadLetter: none });
+      const settings = settingsWith({ inbox: none, instance: none, history: none });
       return new Retention({ database: engine.engine.database, settings, log: silentLog }).sweep();
     };
     before(async () => {

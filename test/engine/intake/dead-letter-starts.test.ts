@@ -104,7 +104,7 @@ for (const target of testDatabases()) {
       assert.ok(!(await subjects()).includes(id));
     });
 
-    it('keep a timer, up to the limit, and its timer goes on', async () => {
+    it('keep a timer, up to the limit, at which its time waits for room', async () => {
       const id = await firstOf('timer');
       await cancelAll('count');
       const answers = await Promise.all([replay(id), replay(id)]);
@@ -123,6 +123,10 @@ for (const target of testDatabases()) {
         return /^sutra_dead_letters_dropped_total\{kind="timer"\} [1-9]/m.test(metrics);
       }, 'one more');
       assert.equal((await list('timer')).length, 3);
+      const { rows } = await database.knex.raw('SELECT due_at <= now() AS "isDue" FROM start_timer');
+      assert.deepEqual(rows, [{ isDue: true }]);
+      await engine.call('DELETE', `/admin/dead-letters/${await firstOf('timer')}`);
+      await eventually(async () => (await list('timer')).length === 3, 'the time that has waited');
     });
 
     it('are refused when the active deployment has no such start any more', async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { bufferPackage } from '../../support/buffer-package.ts';
 import { testDatabases } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
 import { TestEngine, type Answer } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -192,12 +193,38 @@ for (const target of testDatabases()) {
       assert.match(JSON.stringify(body), /buffer is PT3H; the operator's ceiling is PT2H/);
     });
 
-    it('gives up a message that a later version refuses, and delivers the one behind it', async () => {
+    it('makes a dead letter of a message that a later version refuses, and delivers the one behind it', async () => {
       await engine.post('/channels/payments', { ref: 'p', n: 1, filler: 'x'.repeat(200) });
       await pay('p', 2);
       await engine.deploy(bufferPackage('2.0.0', 'buffer: PT1H, payload-cap-bytes: 100'));
       assert.deepEqual(await resultOf(await begin('collect', { ref: 'p', wanted: 1 }), 'seen'), [2]);
       assert.deepEqual(await listed('p'), []);
+      const letters = rowsOf(await engine.get('/admin/dead-letters?channel=payments'), 'deadLetters');
+      assert.deepEqual(
+        letters.map(({ code }) => code),
+        ['SUTRA.CODEC.PAYLOAD_TOO_LARGE'],
+      );
     });
+  });
+
+  it(`keeps accepted messages beyond the limit of dead letters, and refuses new ones, on ${target.name}`, async (test) => {
+    const env = { SUTRA_DEAD_LETTER_MAX_COUNT: '1', ...keysEnv('k1') };
+    const engine = await TestEngine.start({ database: await target.open(), env });
+    test.after(() => engine.stop());
+    await engine.deploy(bufferPackage('1.0.0', 'buffer: PT1H, dead-letters: false'));
+    const pay = (ref) => engine.post('/channels/payments', { ref });
+    for (const ref of ['a', 'b']) assert.equal((await pay(ref)).status, 202);
+    await engine.engine.database.knex.raw('UPDATE buffered_message SET expires_at = now()');
+    const letters = await eventually(async () => {
+      const { deadLetters } = (await engine.get('/admin/dead-letters')).body;
+      return deadLetters.length === 2 && deadLetters;
+    });
+    const { status, body } = await pay('c');
+    assert.deepEqual([status, body.attributes.ceiling], [429, 'sutra.dead-letter.max-count']);
+    for (const ref of ['a', 'b', 'd']) await engine.post('/channels/collect', { ref, wanted: 1 });
+    assert.equal((await pay('d')).status, 202);
+    for (const { id } of letters)
+      assert.equal((await engine.post(`/admin/dead-letters/${id}/replay`, {})).status, 200);
+    assert.equal((await pay('c')).body.buffered, true);
   });
 }

@@ -151,6 +151,15 @@ for (const target of anyDatabase()) {
       const tested = JSON.parse(await run('contract', 'test', 'print@2', '--input', '{"n": 2}', '--json'));
       await run('job', 'cancel', tested.runId);
       assert.match(await run('job', 'list'), /FAILED .* contract-test\n.* SUCCEEDED .* print@1\n$/);
+
+      const failed = JSON.parse(await run('job', 'enqueue', 'print@1', '--input', '{"n": 3}', '--json'));
+      await exhaust(admin, 'print@1');
+      const incidents = async () =>
+        (await admin.get(`/sutra/incidents?instanceId=${failed.runId}`)).body.incidents;
+      await run('job', 'discard', '--name', 'print@2');
+      assert.equal((await incidents()).length, 1);
+      await run('job', 'discard', '--name', 'print@1');
+      assert.deepEqual(await incidents(), []);
     });
   });
 }

@@ -283,7 +283,7 @@ for (const target of testDatabases()) {
       }
     });
 
-    it('keeps a run for its retention, and for ever while a worker can get a step of it', async () => {
+    it('keeps a run for its retention, and for ever while a worker can get a step of it or it has an incident', async () => {
       const [done, failed, open] = [
         await TestRun.create(engine),
         await TestRun.create(engine),
@@ -308,6 +308,11 @@ for (const target of testDatabases()) {
       await purgeIdleRuns(database, 60_000, 100_000);
       assert.deepEqual(await kept(), [404, 200, 200]);
       await purgeEndedRuns(database, 0, 100_000);
+      await purgeIdleRuns(database, 0, 100_000);
+      assert.deepEqual(await kept(), [404, 200, 200]);
+      await failed.post('cancel');
+      await purgeIdleRuns(database, 60_000, 100_000);
+      assert.deepEqual(await kept(), [404, 200, 200]);
       await purgeIdleRuns(database, 0, 100_000);
       assert.deepEqual(await kept(), [404, 404, 200]);
       assert.equal(refusalOf(await failed.enqueue('old@1', { input: 2 })), '404 SUTRA.RUN.NOT_FOUND');

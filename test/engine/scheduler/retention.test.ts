@@ -25,7 +25,6 @@ const settings = (intervalMs: number) =>
     inbox: { retentionMs: HOUR_MS },
     instance: { retentionMs: HOUR_MS, retentionSweepIntervalMs: intervalMs },
     history: { retentionMs: HOUR_MS, maxPayloadBytes: 0 },
-    deadLetter: { maxCount: 10, retentionMs: HOUR_MS },
   });
 
 /** A log that hands the fields of one event to whoever waits for it. */
@@ -65,7 +64,7 @@ for (const target of testDatabases()) {
       await insertReceipt(database, 1, 2 * HOUR_MS);
       await database.knex.raw(
         `INSERT INTO dead_letter (id, kind, tenant, module, channel, headers, body, code, message, updated_at)
-         VALUES (gen_random_uuid(), 'message', 't', 'm', 'c', '{}', '', 'C', 'm', now() - interval '2 hours')`,
+         VALUES (gen_random_uuid(), 'message', 't', 'm', 'c', '{}', '', 'C', 'm', now() - interval '9 years')`,
       );
       await insertInstance(database, { status: 'running', agedMs: 2 * HOUR_MS });
       const retention = new Retention({ database, settings: settings(HOUR_MS), log: silentLog });
@@ -76,7 +75,6 @@ for (const target of testDatabases()) {
         historyRows: 206,
         inboxRows: 1_050,
         receipts: 1,
-        deadLetters: 1,
         incidents: 0,
         auditEntries: 0,
         auditLinks: 0,
@@ -89,6 +87,7 @@ for (const target of testDatabases()) {
         watchedKeys: 0,
         releases: 0,
       });
+      assert.equal((await database.knex.raw('SELECT FROM dead_letter')).rows.length, 1);
       assert.deepEqual(await retention.sweep(), {
         instances: 0,
         taskValues: 0,
@@ -96,7 +95,6 @@ for (const target of testDatabases()) {
         historyRows: 0,
         inboxRows: 0,
         receipts: 0,
-        deadLetters: 0,
         incidents: 0,
         auditEntries: 0,
         auditLinks: 0,

@@ -8,7 +8,6 @@ import {
   type DeadLetterWrite,
 } from '../../../engine/store/dead-letters.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { purgeDeadLetters } from '../../../engine/store/maintenance/purge.ts';
 import { testDatabases } from '../../support/database.ts';
 
 const letter = (messageKey: string | null, message = 'm'): DeadLetterWrite => ({
@@ -65,25 +64,6 @@ for (const target of testDatabases()) {
       assert.deepEqual([await locked(1), await locked(2)], [[row.id], []]);
       await insertDeadLetters(database, [letter('1')], 9);
       assert.deepEqual([await locked(1), await locked(2)], [[], [row.id]]);
-    });
-
-    it('go with their incidents when their retention has passed since they were refused the last time', async () => {
-      await clear();
-      const letters = ['1', '2', '3'].map((key) => letter(key));
-      await insertDeadLetters(database, letters, 9);
-      await database.knex.raw(
-        `UPDATE dead_letter SET updated_at = now() - interval '2 hours' WHERE message_key <> '2'`,
-      );
-      await insertDeadLetters(database, [letter('3', 'again')], 9);
-      assert.equal((await purgeDeadLetters(database, 3_600_000, 10)).deleted, 1);
-      assert.deepEqual(
-        (await run<{ key: string }>('SELECT message_key AS key FROM dead_letter ORDER BY 1')).map(
-          ({ key }) => key,
-        ),
-        ['2', '3'],
-      );
-      assert.equal((await open()).length, 2);
-      assert.equal((await purgeDeadLetters(database, 3_600_000, 10)).deleted, 0);
     });
   });
 }

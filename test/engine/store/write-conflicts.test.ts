@@ -26,7 +26,7 @@ const races: Record<string, (database: Database, key: string) => Promise<unknown
       {
         ...{ ...place, id: randomUUID(), dedupKey, queueKey: 'q', waitKeys: ['w'], correlationKeys: [] },
         ...{ headers: {}, contentType: null, body: Buffer.from('{}'), mayStart: [], receivedBy: [] },
-        ...{ isDeadLettered: false, keepMs: 1_000 },
+        keepMs: 1_000,
       },
     ]),
   'an attempt': (database, taskId) =>

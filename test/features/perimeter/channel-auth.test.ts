@@ -98,5 +98,13 @@ describe("a channel's auth", () => {
     const { instanceId } = (await engine.post('/sutra/processes/order/start', { variables: { key: 'A' } }))
       .body;
     assert.equal(await eventually(async () => (await engine.instance(instanceId)).variables.n), 2);
+    const [{ id, code }] = (await engine.get('/admin/dead-letters')).body.deadLetters;
+    const replay = () => engine.post(`/admin/dead-letters/${id}/replay`, {});
+    assert.deepEqual([code, (await replay()).body.code], ['SUTRA.BUFFER.SENDER_UNCHECKED', code]);
+    await engine.deploy({ ...flowPackage([channel('paid', '')], {}, 'shop', '2'), 'bpmn/order.bpmn': bpmn });
+    await engine.post('/sutra/processes/order/start', { variables: { key: 'A' } });
+    const { status, body } = await replay();
+    assert.equal(status, 200, JSON.stringify(body));
+    assert.equal((await engine.instance(body.instanceId)).variables.n, 1);
   });
 });

@@ -110,8 +110,8 @@ for (const target of postgresqlOnly()) {
     it('delivers a message whose commit was under way while the wait was opened and checked', async () => {
       // The engine's insert waits for this row, which has the message's dedup key.
       const rival = `INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key,
-        headers, body, may_start, received_by, is_dead_lettered, expires_at, recheck_at) VALUES (gen_random_uuid(), 'test',
-        'main', 'payments', '{a,b}', '{}', 'late-message-1', '{}', '', '{}', '{}', false, now(), now())`;
+        headers, body, may_start, received_by, expires_at, recheck_at) VALUES (gen_random_uuid(), 'test',
+        'main', 'payments', '{a,b}', '{}', 'late-message-1', '{}', '', '{}', '{}', now(), now())`;
       let paying: Promise<void> | undefined;
       await holding(rival, async () => {
         paying = pay(0, 'late-message', 1);

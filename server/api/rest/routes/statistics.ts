@@ -127,7 +127,6 @@ export const statisticsRoutes: readonly RestRoute[] = [
           idleRunMs: settings.run.idleRetentionMs,
           operationMs: OPERATION_RETENTION_MS,
           workerMs: WORKER_RETENTION_MS,
-          deadLetterMs: settings.deadLetter.retentionMs,
           auditMs: settings.audit.retentionMs,
         }),
       ),

@@ -170,7 +170,6 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     idleRunMs: largeCount,
     operationMs: largeCount,
     workerMs: largeCount,
-    deadLetterMs: largeCount,
     auditMs: largeCount,
   }),
   QueueList: object({

@@ -322,7 +322,6 @@ const TABLES: Record<string, Record<string, string>> = {
     body: BYTES,
     may_start: EMPTY,
     received_by: EMPTY,
-    is_dead_lettered: 'false',
     expires_at: `now() + (i - 10.5) * interval '1 hour'`,
     recheck_at: `now() + (i - 10.5) * interval '1 hour'`,
     where: 'is_live',

@@ -101,12 +101,3 @@ remedy(
   ['name="Sold out"', 'name="Sold out" errorCode="SOLD_OUT"'],
   (p) => assert.equal(p.process.nodes.get('caught').triggers[0].errorCode, 'SOLD_OUT'),
 );
-
-const buffered = flow(`${ORDERED}, { wait: later${KEY} }`, {
-  channels: [...IN.channels, '{ name: later, transport: http, buffer: PT1H }'],
-});
-for (const keeps of [true, false]) {
-  remedy(`dead-letters: ${keeps}`, buffered, ['PT1H', `PT1H, dead-letters: ${keeps}`], (_, { channels }) =>
-    assert.equal(channels.get('later').keepsDeadLetters, keeps),
-  );
-}
