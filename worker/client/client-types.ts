@@ -34,8 +34,6 @@ export interface Sent<Reply = unknown> {
   readonly status?: 'running' | 'completed' | 'terminated';
   /** If the process replied, this is a JSON value, or the text of any other type. */
   readonly reply?: Reply;
-  /** An earlier message has the key, and had other content or could not be compared. */
-  readonly warnings?: readonly Warning[];
 }
 
 export interface StartOptions extends KeyedOptions, Place {
@@ -47,7 +45,6 @@ export interface DecideOptions extends CallOptions, Place {}
 export interface Started {
   readonly instanceId: string;
   readonly duplicate: boolean;
-  readonly warnings?: readonly Warning[];
 }
 
 export interface Instance<Variables = Readonly<Record<string, unknown>>> {
@@ -240,7 +237,6 @@ export interface Signalled {
   /** The number of instances that the signal starts. */
   readonly starts: number;
   readonly duplicate: boolean;
-  readonly warnings?: readonly Warning[];
 }
 
 export interface CancelOptions extends CallOptions {

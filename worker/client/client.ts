@@ -112,16 +112,12 @@ export class Client {
       ? this.#caller.parse(answer.text)
       : answer.text;
     const instanceId = answer.headers.get('sutra-instance-id');
-    const [, code, message] = /^(\S+): (.*)/.exec(answer.headers.get('sutra-warning') ?? '') ?? [];
-    const warned = code === undefined ? {} : { warnings: [{ code, message }] };
     const sent =
       instanceId === null
         ? value
-        : { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value, ...warned };
+        : { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value };
     if (!isObject(sent) || !('instanceId' in sent))
       throw new TypeError(`the answer of ${path} is not that of a channel`);
-    // A key that the client has made up is repeated only with the same body.
-    if (!hasGeneratedKey) printWarnings(sent);
     return sent as unknown as T.Sent<Reply>;
   }
 
@@ -148,7 +144,7 @@ export class Client {
     const { businessKey, signal } = options;
     const path = `/sutra/processes/${encodeURIComponent(processId)}/start`;
     const body = { variables, businessKey };
-    const started = await this.#caller.json<T.Started>({
+    return this.#caller.json<T.Started>({
       method: 'POST',
       path,
       query: this.#place(options),
@@ -158,8 +154,6 @@ export class Client {
       mayShareKey: true,
       hasGeneratedKey: options.idempotencyKey === undefined,
     });
-    if (options.idempotencyKey !== undefined) printWarnings(started);
-    return started;
   }
 
   /** Evaluates a deployed decision by its id or name, and returns its result. */
@@ -242,7 +236,7 @@ export class Client {
     options: T.SignalOptions = {},
   ): Promise<T.Signalled> {
     checkOptions('sendSignal', options);
-    const signalled = await this.#caller.json<T.Signalled>({
+    return this.#caller.json<T.Signalled>({
       method: 'POST',
       path: `/sutra/signals/${encodeURIComponent(name)}`,
       query: { tenant: this.#place(options).tenant },
@@ -252,8 +246,6 @@ export class Client {
       hasGeneratedKey: options.idempotencyKey === undefined,
       signal: options.signal,
     });
-    if (options.idempotencyKey !== undefined) printWarnings(signalled);
-    return signalled;
   }
 
   async listUserTasks(options: T.UserTaskFilter = {}): Promise<T.UserTaskPage> {

@@ -8,7 +8,7 @@ from urllib.parse import quote, urlencode
 
 from .._base.time import Duration
 from .._http.engine import Json, present
-from .caller import Caller, log_warnings, poll
+from .caller import Caller, poll
 from .keys import key_header, keyed_headers
 
 
@@ -26,8 +26,7 @@ async def start(
     path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
     body = self._engine.encode(present(variables=variables, businessKey=business_key))
     answer = await self._call(path, body, keyed_headers(idempotency_key))
-    fields = self._fields(answer, "instanceId")
-    return str((log_warnings(fields) if idempotency_key else fields)["instanceId"])
+    return str(self._fields(answer, "instanceId")["instanceId"])
 
 
 async def decide(

@@ -1,7 +1,7 @@
 """The calls that send messages and signals."""
 
-from collections.abc import Iterable, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
 from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode
@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode
 from .._http.engine import Json, is_json_type, present
 from .._http.http import Answer
 from .batch_route import Prepared
-from .caller import Caller, log_warnings
+from .caller import Caller
 from .keys import keyed_headers
 from .lists import ListSender, prepare_each
 
@@ -23,13 +23,6 @@ class Sent:
     """The status is set if the channel waits for the instance, and the instance has not replied."""
     reply: Any = None
     """A JSON value, or the bytes of any other type."""
-    warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True, repr=False)
-    """An earlier message has the key, and had other content or could not be compared."""
-
-
-@dataclass(frozen=True)
-class _Message(Prepared):
-    has_generated_key: bool
 
 
 async def send(
@@ -57,30 +50,21 @@ async def send_many(self: Caller, path: str, messages: Iterable[Mapping[str, Any
 
 def _message(
     self: Caller, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
-) -> _Message:
+) -> Prepared:
     given = {name.lower(): text for name, text in (headers or {}).items()}
     key = given.get("idempotency-key") if idempotency_key is None else idempotency_key
-    return _Message(self._engine.stringify(body), given | keyed_headers(key), not key)
+    return Prepared(self._engine.stringify(body), given | keyed_headers(key))
 
 
-async def _send(self: Caller, path: str, message: _Message, answer: Answer | None = None) -> Sent:
+async def _send(self: Caller, path: str, message: Prepared, answer: Answer | None = None) -> Sent:
     """Sends the message unless it has its answer from a batch."""
     answer = answer or await self._submit(path, message)
     if instance_id := answer.headers["sutra-instance-id"]:
         is_json = is_json_type(answer.headers["content-type"] or "")
         reply = self._engine.parse_json(answer.body) if is_json else answer.body
-        sent = Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
-        if warning := answer.headers.get("sutra-warning"):
-            code, _, text = warning.partition(": ")
-            sent = replace(sent, warnings=[{"code": code, "message": text}])
-    else:
-        fields = self._fields(answer, "instanceId", "duplicate")
-        warnings = fields.get("warnings", ())
-        sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"), warnings=warnings)
-    # A key that the client has made up is repeated only with the same body.
-    if not message.has_generated_key:
-        log_warnings({"warnings": sent.warnings})
-    return sent
+        return Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
+    fields = self._fields(answer, "instanceId", "duplicate")
+    return Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
 
 
 async def send_signal(
@@ -90,8 +74,7 @@ async def send_signal(
     query = present(tenant=self._place(tenant, None).get("tenant"))
     path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
     answer = await self._call(path, self._engine.encode(payload), keyed_headers(idempotency_key))
-    fields = self._first_outcome(answer, bool(idempotency_key))
-    return log_warnings(fields) if idempotency_key else fields
+    return self._first_outcome(answer, bool(idempotency_key))
 
 
 def _require_path(method: str, path: str) -> None:

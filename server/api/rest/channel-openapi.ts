@@ -45,7 +45,6 @@ const RECEIPT: Schema = {
     messageId: { type: 'string' },
     deadLetterId: { type: 'string' },
     code: { type: 'string', description: 'Why the message is a dead letter.' },
-    warnings: { type: 'array', items: { type: 'object' }, description: 'Each has a `code` and a `message`.' },
   },
   // Without this keyword, a generated Java client throws at a later release's field, after its message was taken.
   additionalProperties: true,
