@@ -88,6 +88,7 @@ export interface EngineDeps {
   readonly host?: EngineHost | undefined;
   readonly heldSince?: Date | undefined;
   readonly editor?: EditorHost | undefined;
+  readonly keySecret?: (() => string) | undefined;
   readonly simulation?: Simulation;
 }
 
@@ -310,11 +311,11 @@ function createTransports(
 }
 
 function createIntake(
-  { tracer, simulation }: EngineDeps,
+  { tracer, simulation, keySecret }: EngineDeps,
   parts: IntakeOptions,
   sinks: () => DirectSinks,
 ): Intake {
-  if (simulation === undefined) return new Intake({ ...parts, tracer, sinks });
+  if (simulation === undefined) return new Intake({ ...parts, tracer, sinks, keySecret });
   // A simulation has no jitter, so that it is repeatable. Tasks pass the outbox, where a scenario sees what was sent.
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5, hasRisingIds: true });
 }

@@ -95,20 +95,27 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   const database =
     options.database ?? (await openDatabase({ dataDir, log, secrets, databasePassword, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
+  let keyring: Keyring;
   try {
     await migrate(database, { log });
     await readFormat(database);
-    await new Keyring(database, options.settings.encryption.keys, log).load();
+    keyring = new Keyring(database, options.settings.encryption.keys, log);
+    await keyring.load();
   } catch (error) {
     await database.close();
     throw withServerReason(error);
   }
   await warnOfLaggingSequences(database, log);
   await warnOfMissingGuards(database, log);
-  return startParts(options, database, log);
+  return startParts(options, database, keyring, log);
 }
 
-async function startParts(options: EngineOptions, database: Database, log: Log): Promise<RunningEngine> {
+async function startParts(
+  options: EngineOptions,
+  database: Database,
+  keyring: Keyring,
+  log: Log,
+): Promise<RunningEngine> {
   const { settings, secrets, registered: functions = {}, host, editor } = options;
   if (settings.limits.isStrict) useStrictLimits();
   const isHeld = host?.isHeld === true;
@@ -120,7 +127,7 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
     await requireSameHold(database, isHeld, log);
     const heldSince = isHeld ? await beginHold(database, log) : undefined;
     tracer = await openTracer(processEnvironment(), log);
-    const given = { settings, secrets, functions, host, editor };
+    const given = { settings, secrets, functions, host, editor, keySecret: () => keyring.keySecret() };
     components = assemble({ ...given, database, tracer, log, isReady, heldSince });
   } catch (error) {
     await database.close();

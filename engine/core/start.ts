@@ -19,6 +19,7 @@ import { sourceOf } from './data/correlation.ts';
 import { siteOf } from './data/evaluate.ts';
 import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { beginKeysByItem } from './keys/places.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
@@ -45,6 +46,7 @@ export function startInstance(
   if (node === undefined)
     throw new InvariantError(`${process.id} has no node ${stimulus.startEventId ?? ''}`);
   const step = new Step(process, context, unstarted(process, node, stimulus, context));
+  beginKeysByItem(step.root);
   step.stimulus = stimulus;
   step.pacedIds = pacedIds;
   if (node !== null && stimulus.message !== null) {

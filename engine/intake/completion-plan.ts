@@ -22,8 +22,6 @@ import type { CallFailure, FindSensitive, Outcome, TaskResult } from '../ports/t
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
 import { shownCodeOf, storedText } from '../tasks/failure-text.ts';
-import { warnOfMissingResult } from '../tasks/missing-result.ts';
-import { silentLog, type Log } from '../telemetry/observe.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 import { getsCurrentInput } from './current-input.ts';
@@ -35,7 +33,6 @@ const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
   costLimits: CostLimits,
-  log: Log = silentLog,
 ): PlanCompletion {
   return (task, outcome, nowMs, find) => {
     const model = deployments.loadedModel(task.deploymentId);
@@ -66,7 +63,6 @@ export function planCompletion(
     const result = outcome.result ?? (hasOutdatedBody ? NO_VARIABLES : null);
     const message = withKey(messageOf(model, channel, task, result), publicKeyOf(task.idempotencyKey));
     if (task.expectsAnswer) {
-      if (result === null) warnOfMissingResult(model, task, "the task's own input", log);
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, result);
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;

@@ -107,6 +107,8 @@ export interface IntakeOptions extends CausedStartOptions {
   readonly nowMs?: () => number;
   /** Backoffs draw their jitter from this function. Default: `Math.random`. */
   readonly random?: () => number;
+  /** The keys of a loop's items are derived from this secret. Only a simulation has none. */
+  readonly keySecret?: (() => string) | undefined;
 }
 
 /**
@@ -165,7 +167,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
       holds: options.deployments.holds,
       liveDeployments: () => options.deployments.live(),
-      planCompletion: planCompletion(options.deployments, options.settings.feel, options.log),
+      planCompletion: planCompletion(options.deployments, options.settings.feel),
       outboxRowOf: this.outboxRowOf,
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
@@ -178,6 +180,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       clock: options.database.kind === 'embedded' ? null : new ClockEstimate(),
       bufferLimits: bufferLimitsOf(options.settings),
       costLimits: options.settings.feel,
+      keySecret: options.keySecret,
       get maxRetries() {
         return options.settings.externalTask.maxRetries;
       },

@@ -3,9 +3,9 @@
  * channel, and a contract is checked by the same rules whether it is deployed or published.
  */
 import { formatDuration } from '../../base/iso8601.ts';
+import { canonicalJson } from '../../definitions/data/values/canonical-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { Backoff, TaskEffect } from '../../definitions/model/task-contract.ts';
-import { canonicalJson } from './canonical-json.ts';
 
 export interface ChannelAddress {
   readonly tenant: string;

@@ -7,11 +7,11 @@
  */
 import { createHmac, hash } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
+import { canonicalJson } from '../../definitions/data/values/canonical-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { Debounce } from '../store/runs/debounce.ts';
 import type { KnownJob, JobDependency } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import { canonicalJson } from './canonical-json.ts';
 import type { ChannelAddress } from './channel-package.ts';
 import type { JobSettings } from './job-task.ts';
 

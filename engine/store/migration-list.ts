@@ -102,6 +102,7 @@ import * as checkedFiles from './migrations/0099-checked-files.ts';
 import * as packagePolicies from './migrations/0100-package-policies.ts';
 import * as keptTimers from './migrations/0101-kept-timers.ts';
 import * as keptWork from './migrations/0102-kept-work.ts';
+import * as keySecret from './migrations/0103-key-secret.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -229,4 +230,5 @@ export const migrations: readonly Migration[] = [
   packagePolicies,
   keptTimers,
   keptWork,
+  keySecret,
 ];

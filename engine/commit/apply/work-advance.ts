@@ -31,6 +31,7 @@ import type { TurnTime } from './turn-time.ts';
 export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
+  readonly keySecret?: (() => string) | undefined;
   readonly calls: CallTargets;
   readonly holds: Holds;
   /** The refusals of the deployments that the batch needs, and that do not compile. */
@@ -71,6 +72,7 @@ class TurnContext implements AdvanceContext {
   readonly deploymentId: string;
   readonly lastTurnAtMs: number | undefined;
   readonly costLimits: CostLimits;
+  readonly keySecret: (() => string) | undefined;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -85,6 +87,7 @@ class TurnContext implements AdvanceContext {
     this.deploymentId = origin.deploymentId;
     this.lastTurnAtMs = origin.lastTurnAtMs;
     this.costLimits = state.costLimits;
+    this.keySecret = state.keySecret;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;
     this.records = records.reader(origin.tenant);
@@ -245,6 +248,8 @@ export class WorkAdvance {
       if (stimulus.kind !== 'migrate' || snapshot === null || result.kind !== 'advanced') return result;
       return refusedChannels(snapshot, result, models) ?? result;
     } catch (cause) {
+      // A replica that cannot read the secret of the keys is in an outage, like one that cannot read a payload.
+      if (cause instanceof EngineError && cause.code === 'SUTRA.PERSISTENCE_UNAVAILABLE') throw cause;
       return turnFailed(work, cause);
     }
   }

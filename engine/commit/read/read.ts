@@ -210,6 +210,7 @@ export interface BatchStateOptions {
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
+  readonly keySecret?: (() => string) | undefined;
   readonly bufferLimits: BufferLimits;
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
@@ -238,6 +239,7 @@ export class BatchState implements LockedState {
   readonly size: BatchSize;
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
+  readonly keySecret: (() => string) | undefined;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -262,6 +264,7 @@ export class BatchState implements LockedState {
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
+    this.keySecret = options.keySecret;
     this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries, options.retryCeilings);
   }
 

@@ -3,7 +3,7 @@
  *
  * K1 The order of answers changes no place. A visit to an element has the place of its scope, its path, the element's id, and its
  *    number among the visits with those three. A scope takes its place from the visit that opens it, a loop's run also from its
- *    index, and a compensation handler from the visit that it undoes.
+ *    item (item-ids.ts) or else its index, and a compensation handler from the visit that it undoes.
  * K2 No place is given twice. Visits are counted under the id that the element had then, so neither a move nor a migration
  *    resets a count. Each further use of one visit, such as an operator's retry, hashes the place before it.
  * K3 Tokens that can pass the same elements of one scope side by side are on different paths. A path begins at a non-interrupting
@@ -12,6 +12,8 @@
  * K5 A scope that release 0.7.0 stored has no counts of its throws. It therefore begins a new series for the throws that can repeat,
  *    so that after a restore no round takes the place of another. The series is named by the time of the last stored turn.
  *    Nothing in the snapshot would do, because a backup from another round can hold the same state.
+ * K6 Releases up to 0.8.0 placed each run of a loop by its index. An instance that they began goes on that way until it is migrated,
+ *    because it may come from a backup, and its later loops may have issued those keys already.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
@@ -26,14 +28,25 @@ type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo
 
 /** A scope keeps its series as a count on this path. No token has the path (K5). */
 const SERIES_PATH = 'series';
-/** A part may be loaded many turns later, so the scope of its loop keeps a series for it. */
-type SeriesUse = 'own' | 'parts';
+/** A part may be loaded many turns later, so the scope of its loop keeps a series for it. `items` is the mark of K6. */
+type SeriesUse = 'own' | 'parts' | 'items';
 
 /** A package's `stable-keys` also holds for the processes that it calls. */
 export function hasStableKeys(from: LiveScope): boolean {
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent)
     if (scope.graph.rules.hasStableKeys) return true;
   return false;
+}
+
+/** Marks an instance that starts or is migrated, if it can have loops with stable keys (K6). */
+export function beginKeysByItem(root: LiveScope): void {
+  const { loops, calls } = usesOf(root.graph.process);
+  if (calls || (loops && hasStableKeys(root))) setSeries(root, ['items'], 0);
+}
+
+/** Whether a loop that begins in the scope places its runs by their items. Without `stable-keys`, its calls may need that (K4). */
+export function hasKeysByItem(root: LiveScope, scope: LiveScope): boolean {
+  return seriesOf(root, 'items') !== undefined && (hasStableKeys(scope) || usesOf(scope.graph.process).calls);
 }
 
 /** Returns an unused place for something that the token does at its element. */
@@ -85,15 +98,24 @@ function setSeries(scope: LiveScope, uses: readonly SeriesUse[], series: number)
     ]);
 }
 
-const throwers = new WeakMap<ProcessDefinition, { readonly throws: boolean; readonly calls: boolean }>();
+type Uses = Readonly<Record<'throws' | 'calls' | 'loops', boolean>>;
+
+const knownUses = new WeakMap<ProcessDefinition, Uses>();
+
+function usesOf(process: ProcessDefinition): Uses {
+  return getOrAdd(knownUses, process, () => {
+    const nodes = [...process.nodes.values()];
+    return {
+      throws: nodes.some(throwsSignal),
+      calls: nodes.some(({ kind }) => kind === 'callActivity'),
+      loops: nodes.some(loopsOverList),
+    };
+  });
+}
 
 /** A throw that cannot repeat counts too, because a migration may put it into a cycle. */
 function missingSeries(scope: LiveScope): readonly SeriesUse[] {
-  const { process } = scope.graph;
-  const { throws, calls } = getOrAdd(throwers, process, () => {
-    const nodes = [...process.nodes.values()];
-    return { throws: nodes.some(throwsSignal), calls: nodes.some(({ kind }) => kind === 'callActivity') };
-  });
+  const { throws, calls } = usesOf(scope.graph.process);
   if (!throws && !calls) return [];
   const isStable = hasStableKeys(scope);
   const uses: SeriesUse[] = throws && isStable ? ['own'] : [];
@@ -101,6 +123,10 @@ function missingSeries(scope: LiveScope): readonly SeriesUse[] {
   for (const { loop } of scope.tokens)
     if (loop?.isParted === true && (isStable || (calls && loop.hasUndoInParts))) uses.push('parts');
   return [...new Set(uses)].filter((use) => seriesOf(scope, use) === undefined);
+}
+
+function loopsOverList(node: FlowNode): boolean {
+  return 'loop' in node && node.loop?.kind === 'multiInstance' && node.loop.collection !== null;
 }
 
 function throwsSignal(node: FlowNode): boolean {
@@ -116,7 +142,7 @@ export function placeScope(scope: LiveScope): string {
   scope.place =
     owner.loop === null || index === undefined
       ? nextPlace(owner, 'scope')
-      : hashOf((owner.loop.place ??= nextPlace(owner, 'loop')), index);
+      : hashOf((owner.loop.place ??= nextPlace(owner, 'loop')), owner.loop.itemIds?.[index] ?? index);
   return scope.place;
 }
 

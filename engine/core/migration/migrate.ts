@@ -17,6 +17,7 @@ import { MIGRATION_CODES, type MigrationCode } from '../../../base/operate/accep
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { noteHeedingCall } from '../calls/overtaken-calls.ts';
+import { beginKeysByItem } from '../keys/places.ts';
 import { setCommandIn } from '../seen-from.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
@@ -87,6 +88,7 @@ export function migrate(
     migratedSnapshot(step, completed, pairs, deploymentId, events),
   );
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
+  beginKeysByItem(next.root);
   mergeUnfitParts(next);
   overtakeCalls(step, next);
   emitMigration(step, next, pairs);

@@ -21,6 +21,8 @@ import { decides, evaluate, kindOf, siteOf, wantsRun } from '../data/evaluate.ts
 import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { quotable } from '../hiding/secret-texts.ts';
+import { itemIdsOf, rereadItemIds } from '../keys/item-ids.ts';
+import { hasKeysByItem, placeScope } from '../keys/places.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, outputsInOrder } from '../state/loop-facts.ts';
@@ -73,11 +75,13 @@ function beginMultiInstance(
     for (const { list } of outputsOfLoop(loop)) assign(token.scope, list, []);
     return 'done';
   }
+  const itemIds = items !== null && hasKeysByItem(step.root, token.scope) ? itemIdsOf(step, items) : null;
   if (!loop.isSequential) admitRuns(step, token, Math.min(total, activeLimitOf(loop)));
   mergeAroundLongLoop(step, token, total);
   token.loop = newLoop(total);
   chooseLayout(step, token, token.loop);
   token.loop.items = items;
+  token.loop.itemIds = itemIds;
   openRuns(step, token);
   return 'waits';
 }
@@ -99,7 +103,9 @@ export function openRuns(step: Step, owner: LiveToken): void {
   // The turn's limit of flow nodes grows with its parallel runs, and the turn that began the loop has counted them.
   if (!loop.isSequential && owner.id < step.before.nextSequence) step.begunInstanceCount += count;
   for (let opened = 0; opened < count; opened += 1) openNextRun(step, owner, node, loop, state);
-  if (!loop.isSequential && state.started === state.total) state.items = null;
+  if (loop.isSequential || state.started !== state.total) return;
+  state.items = null;
+  state.itemIds = null;
 }
 
 /** Reads the collection of a sequential loop again. The loop keeps its number of runs. */
@@ -114,6 +120,7 @@ function rereadItems(
   const items = itemsOf(step, owner, node, loop.collection);
   if (items.length <= state.started)
     invalid(node, `its collection has only ${items.length} items left for run ${state.started + 1}`);
+  state.itemIds &&= rereadItemIds(step, state.itemIds, items, state.started);
   state.items = items;
   state.nextItem = state.started;
 }
@@ -126,6 +133,7 @@ function newLoop(total: number | null): LiveLoop {
     completed: 0,
     items: null,
     nextItem: 0,
+    itemIds: null,
     outputs: null,
     earlierOutputs: [],
     isParted: false,
@@ -202,6 +210,8 @@ function openFrame(step: Step, token: LiveToken, node: Activity, variables: Cont
     ...(index === undefined ? {} : { index }),
   });
   if (state !== null) {
+    // The ids may be gone when the run first needs its place.
+    if (state.itemIds !== null) placeScope(frame);
     state.started += 1;
     state.active += 1;
   }

@@ -128,6 +128,7 @@ export interface LiveLoop {
   items: readonly Value[] | null;
   /** The index in `items` of the next run's item. An index avoids copying the rest of the list for each run. */
   nextItem: number;
+  itemIds: readonly string[] | null;
   /** The outputs of finished runs, by run index. It is null if the loop collects none, or if the runs' parts keep them. */
   outputs: Map<number, Value> | null;
   /** The outputs that earlier turns have taken out of `outputs`. */
@@ -431,17 +432,8 @@ function loadToken(state: LiveState, stored: Token): void {
 }
 
 function liveLoop(loop: LoopState): LiveLoop {
-  const {
-    total,
-    started,
-    active,
-    completed,
-    items,
-    nextItem = 0,
-    outputs,
-    earlierOutputs = [],
-    isParted,
-  } = loop;
+  const { total, started, active, completed, items, outputs, isParted } = loop;
+  const { nextItem = 0, earlierOutputs = [] } = loop;
   const byRun = outputs && new Map(Object.entries(outputs).map(([run, value]) => [Number(run), value]));
   return {
     total,
@@ -450,6 +442,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     completed,
     items: items ?? null,
     nextItem,
+    itemIds: loop.itemIds ?? null,
     outputs: byRun ?? null,
     earlierOutputs,
     isParted: isParted === true,
@@ -525,6 +518,7 @@ function storedLoop(loop: LiveLoop, isInPart: boolean): LoopState {
     active,
     completed,
     ...(items !== null && (isInPart ? { items: items.slice(nextItem) } : { items, nextItem })),
+    ...(loop.itemIds !== null && { itemIds: loop.itemIds }),
     ...storedOutputs(loop, isInPart),
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),

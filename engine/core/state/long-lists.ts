@@ -64,10 +64,11 @@ function inToken(token: Token, replace: Replace): Token {
 }
 
 function inLoop(loop: LoopState, replace: Replace): LoopState {
-  const { items, earlierOutputs, sharedInputs } = loop;
+  const { items, itemIds, earlierOutputs, sharedInputs } = loop;
   return {
     ...loop,
     ...(items && { items: replace(items) as typeof items }),
+    ...(itemIds && { itemIds: replace(itemIds) as typeof itemIds }),
     ...(earlierOutputs && { earlierOutputs: earlierOutputs.map(replace) as typeof earlierOutputs }),
     ...(sharedInputs && { sharedInputs: sharedInputs.map(replace) as typeof sharedInputs }),
   };

@@ -213,6 +213,8 @@ export interface LoopState {
   readonly items?: readonly Value[];
   /** If this is set, `items` is the whole list, which is stored only once, and this is the index of the next run's item. */
   readonly nextItem?: number;
+  /** With stable keys, these name the runs, by run index (keys/item-ids.ts). A loop without them names each run by its index. */
+  readonly itemIds?: readonly string[];
   /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
   /** The outputs that are not in `outputs`, in chunks (long-lists.ts). If this is absent, `outputs` has them all. */

@@ -263,6 +263,8 @@ export interface AdvanceContext {
   readonly deadlineAfter?: (timeoutMs: number) => number;
   /** The time of the instance's last stored turn. It may be absent if this replica made that turn (K5 in keys/places.ts). */
   readonly lastTurnAtMs?: number | undefined;
+  /** Returns the secret from which the keys of a loop's items are derived (keys/item-ids.ts). */
+  readonly keySecret?: (() => string) | undefined;
   /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */

@@ -383,6 +383,12 @@ export const tables = {
   database_format: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
   encryption: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
+  key_secret: {
+    sealed: { key: { id: 'integer' }, owner: `'key-secret'`, columns: { secret: 'text' } },
+    notSearched: ENGINE_STATE,
+    tenancy: 'shared',
+    isUnfenced: true,
+  },
   key_watch: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },

@@ -12,6 +12,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Database } from '../driver/database.ts';
 import { AesCipher } from './aes-cipher.ts';
+import { loadKeySecret } from './key-secret.ts';
 import { guardTables, readKeyState, writeKeyState, type KeyState } from './key-state.ts';
 
 export type Keys = readonly [EncryptionKey, ...EncryptionKey[]];
@@ -48,6 +49,7 @@ export class Keyring {
   readonly #log: Log;
   #revision: number | null = null;
   #rereadAt = 0;
+  #keySecret: string | null = null;
 
   /** @throws SUTRA.ENCRYPTION.KEYS_INVALID */
   constructor(database: Database, keys: string | null, log: Log) {
@@ -67,8 +69,16 @@ export class Keyring {
     if (missing === null && !(await this.#record(state, writer))) return this.load();
     const keys: Keys = [writer, ...this.#keys.filter((key) => key !== writer)];
     this.#database.useCipher(new AesCipher(state.marker, keys, this.#log), () => this.#refused());
+    if (missing === null) this.#keySecret = await loadKeySecret(this.#database, state.marker);
     this.#revision = state.revision;
     this.#report(missing, writer);
+  }
+
+  /** @throws SUTRA.PERSISTENCE_UNAVAILABLE if the replica has lacked an encryption key since its start */
+  keySecret(): string {
+    if (this.#keySecret !== null) return this.#keySecret;
+    this.#refused();
+    throw new EngineError('SUTRA.PERSISTENCE_UNAVAILABLE', 'this replica lacks an encryption key');
   }
 
   /** Returns false if the state has changed and must be read again. */

@@ -13,6 +13,7 @@ import { chain, eight } from '../../server/api/camunda/small-models.ts';
 import { operate, reached } from '../../server/api/operations/stock.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
+import { keysEnv, rekey } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -109,6 +110,34 @@ for (const target of postgresqlOnly()) {
       await admin.query(`CREATE DATABASE ${to} TEMPLATE ${from}`).finally(() => admin.end());
       return backup;
     };
+
+    const PAYOUT = {
+      payout: `{ start: ${YEARLY} }, { call: ask, output: list },
+        { for-each: to, in: =list, steps: [{ call: pay, input: { label: =to } }] }`,
+    };
+    const payOut = async (engine, list) => {
+      await engine.complete(await engine.fetchTask('ask'), list);
+      return payments(engine, list.length);
+    };
+
+    for (const [backupIs, change] of Object.entries({
+      'restored under another encryption key': (backup) => rekey(backup.env, 'k2', 'k1'),
+      'older than the secret of the keys': null,
+    }))
+      it(`give each item of a list its key again, if the backup is ${backupIs}`, async () => {
+        const database = await create();
+        const held = await start(database, true, keysEnv('k1'));
+        await held.deploy(packageOf(PAYOUT));
+        await makeOverdue(held);
+        if (change === null) await sql(held, 'DELETE FROM key_secret');
+        const backup = await backUp(database);
+        const before = await payOut(await start(database, false, keysEnv('k1')), ['ann', 'bob']);
+        await change?.(backup);
+        const restored = await start(backup, false, keysEnv(change === null ? 'k1' : 'k2'));
+        const after = await payOut(restored, ['bob', 'cy']);
+        assert.equal(after.get('acme bob'), before.get('acme bob'));
+        assert.equal(new Set([...before.values(), ...after.values()]).size, 3);
+      });
 
     it('have the same keys after a restore, whatever their cause, and no two share one', async () => {
       const database = await create();

@@ -157,7 +157,8 @@ for (const target of postgresqlOnly()) {
         await eventually(async () => (await sql(created.url, waiting)).length > 0);
         return { rekeying: started };
       });
-      assert.equal((await rekeying).rowCount, 1);
+      // The other row is the secret of the idempotency keys.
+      assert.equal((await rekeying).rowCount, 2);
       assert.equal((await (await start('k2')).get('/admin/data-stores/s/records/k?tenant=acme')).status, 200);
     });
 

@@ -1,5 +1,5 @@
-import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { isContext, type Value } from '../../definitions/data/values/value.ts';
+import { toPlainJson } from './plain-json.ts';
+import { isContext, type Value } from './value.ts';
 
 /** Writes JSON with the keys of every object sorted, and with all the digits of its numbers. Lists keep their order. */
 export function canonicalJson(value: Value): string {
