@@ -31,10 +31,9 @@ import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
 import { storedText } from '../engine/tasks/failure-text.ts';
-import { warnOfMissingResult } from '../engine/tasks/missing-result.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { causesOf, detailsOf } from '../worker/attempt/causes.ts';
-import { ignoredErrors, returnedErrors } from '../worker/attempt/ignored-errors.ts';
+import { ignoredErrors } from '../worker/attempt/ignored-errors.ts';
 import {
   optionFields,
   RESULT_AFTER_STOP,
@@ -57,7 +56,7 @@ import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
 import type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
 import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
-import { isUnusableResult, requireWhole } from './whole-result.ts';
+import { isUnusableResult, MissingResultError, requireWhole } from './whole-result.ts';
 
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
@@ -249,7 +248,9 @@ export class RegisteredWorker implements Service {
       });
       try {
         const result = await registered(seen.body, given);
+        if (isError(result)) throw result;
         if (usage.hasTakenSignal && isInterrupted(task, work.signal)) this.#checkReturn(task, result);
+        if (result === undefined && task.needsResult) throw new MissingResultError();
         requireWhole(result, 'the result', this.#options.log);
         return { result };
       } catch (thrown) {
@@ -305,11 +306,11 @@ export class RegisteredWorker implements Service {
     };
   }
 
-  #warnOfIgnored(thrown: unknown, result: unknown): void {
+  #warnOfIgnored(thrown: unknown): void {
     const { log } = this.#options;
     for (const line of warningsOf(thrown))
       warnOnce((notice) => log.warn('registered-option-ignored', { notice }), line);
-    for (const line of [...ignoredErrors(thrown), ...returnedErrors(result)])
+    for (const line of ignoredErrors(thrown))
       warnOnce((notice) => log.warn('registered-error-ignored', { notice }), line);
   }
 
@@ -318,14 +319,11 @@ export class RegisteredWorker implements Service {
     const { tasks, deployments, log } = this.#options;
     const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
-    this.#warnOfIgnored(thrown, 'result' in outcome ? outcome.result : null);
+    this.#warnOfIgnored(thrown);
     let cause: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
-      if (outcome.result === undefined)
-        warnOfMissingResult(deployments.loadedModel(task.deploymentId), task, '{}', log);
-      cause = await this.#settle(lock, () =>
-        tasks.complete({ result: jsonResult(outcome.result ?? {}), ...completion }),
-      );
+      const result = task.needsResult ? outcome.result : (outcome.result ?? {});
+      cause = await this.#settle(lock, () => tasks.complete({ result: jsonResult(result), ...completion }));
     } else if (isBpmnError(thrown)) {
       cause = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
     }
@@ -334,9 +332,11 @@ export class RegisteredWorker implements Service {
     const isUnusable = isUnusableResult(cause);
     // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
     const isInDoubt =
-      task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome);
+      cause instanceof MissingResultError ||
+      (task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome));
     const doubt = doubtOf(cause);
-    const details = cause === thrown ? detailsOf([thrown], 'summary') : null;
+    const details =
+      cause === thrown && !(cause instanceof MissingResultError) ? detailsOf([thrown], 'summary') : null;
     if (!isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)) {
       // No task is left to hold the details, and the log must not get messages, which may quote data.
       if (details !== null)

@@ -34,6 +34,8 @@ export interface Task<Body = unknown> {
   readonly attemptDeadline?: string;
   /** Present if compensation can undo this call. The engine then takes its outcome even after it has asked the handler to stop. */
   readonly undoable?: true;
+  /** Present if the call has an `output`. The task then fails if its handler returns undefined. */
+  readonly needsResult?: true;
 }
 
 /** The context that a worker gives to its handlers. */
@@ -72,7 +74,7 @@ export interface HandlerContext {
 
 /**
  * Does the work of one task, and returns its result: JSON, a `Uint8Array` for bytes, or a `TaskResult` for another content type.
- * If it returns undefined, the completion has no result, and a process goes on with the task's own body.
+ * Null is a result too. If it returns undefined, a call with an `output` fails, and any other goes on with the task's own body.
  */
 export type WorkerHandler<Body = unknown> = (task: Task<Body>, context: HandlerContext) => unknown;
 
@@ -138,11 +140,13 @@ function contractOf({
   effect,
   attemptDeadline,
   undoable,
-}: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline' | 'undoable'> {
+  needsResult,
+}: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline' | 'undoable' | 'needsResult'> {
   return {
     effect: effect === 'idempotent' || effect === 'once' ? effect : 'unknown',
     ...(typeof attemptDeadline === 'string' ? { attemptDeadline } : {}),
     ...(undoable === true ? { undoable } : {}),
+    ...(needsResult === true ? { needsResult } : {}),
   };
 }
 

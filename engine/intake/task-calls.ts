@@ -13,6 +13,7 @@ import {
   byNoWorker,
   outcomeOf,
   type CurrentTasks,
+  type MarkedTask,
   type FindSensitive,
   type HandedTask,
   type TaskAnswer,
@@ -24,6 +25,7 @@ import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
 import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
 import { knownTask, mayRepeat, withReceipts, type KnownTasks } from '../tasks/known-tasks.ts';
+import { markNeededResults } from '../tasks/needed-results.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { busyError } from '../turns/turn-answers.ts';
@@ -56,6 +58,10 @@ export class TaskCalls implements TaskCallPort {
   constructor(options: TaskCallsOptions) {
     this.#options = options;
     this.secrets = new RequestSecrets(options);
+  }
+
+  markNeededResults(tasks: readonly MarkedTask[]): Promise<void> | null {
+    return markNeededResults(this.#options.deployments, tasks);
   }
 
   withCurrentInput<Task extends TaskWithBody>(

@@ -237,6 +237,13 @@ export type TaskWithBody = Pick<
   | 'bodyValues'
 >;
 
+export interface MarkedTask extends Pick<
+  OutgoingRow,
+  'deploymentId' | 'processId' | 'elementId' | 'idempotencyKey'
+> {
+  needsResult: boolean;
+}
+
 export interface CurrentTasks<Task> {
   readonly tasks: readonly Task[];
   /** These tasks did not fit into the limit on bytes, and must be unlocked. */
@@ -245,6 +252,8 @@ export interface CurrentTasks<Task> {
 
 export interface TaskCallPort {
   readonly secrets: NoteHiding;
+  /** Marks the tasks whose calls have an `output`. Returns null if it is done at once. */
+  markNeededResults(tasks: readonly MarkedTask[]): Promise<void> | null;
   /** Gives tasks the variables of this moment, where their process has that rule. Returns null if none has. */
   withCurrentInput<Task extends TaskWithBody>(
     tasks: readonly Task[],

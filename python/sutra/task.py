@@ -38,6 +38,8 @@ class Task:
     """With "once", the engine does not repeat an attempt whose outcome is unknown."""
     undoable: bool = False
     """Compensation can undo this call, so the engine takes its outcome even after it has asked the handler to stop."""
+    needs_result: bool = False
+    """The call has an `output`, so the task fails if its handler returns None."""
 
 
 def read_task(wire: Mapping[str, Any]) -> Task:
@@ -64,6 +66,7 @@ def read_task(wire: Mapping[str, Any]) -> Task:
         attempt_deadline=wire.get("attemptDeadline"),
         effect=wire.get("effect", "unknown"),
         undoable=wire.get("undoable", False),
+        needs_result=wire.get("needsResult", False),
     )
 
 

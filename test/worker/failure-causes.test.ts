@@ -66,13 +66,11 @@ for (const target of anyDatabase()) {
       engine = await TestEngine.start({
         database: await target.open(),
         env,
-        registered: { fail, forget: () => {} },
+        registered: { fail },
       });
       await engine.deploy({
         'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
         'channels.yaml': 'channels: [{ name: work, transport: pull }]',
-        'flows/forgetful.yaml':
-          "steps: [{ call: work }, { id: b, call: work, output: b }, { call: 'registered:forget', output: c }]",
         'flows/pulled.yaml': flow('work'),
         'flows/registered.yaml': flow('registered:fail'),
       });
@@ -139,16 +137,6 @@ for (const target of anyDatabase()) {
         lines.join('\n'),
         /^.*"retryAfterMs"; use retryAfter, which takes seconds.*\n.*use timeout.*\n.*no event "error".*failed.*$/,
       );
-    });
-
-    it('warns once of each call whose output gets no result', async (test) => {
-      await work(test, { channels: { work: () => {} } });
-      for (let count = 0; count < 2; count += 1)
-        await engine.ended((await engine.post('/sutra/processes/forgetful/start', {})).body.instanceId);
-      assert.deepEqual(engine.log.lines.join().match(/(?<=returned nothing, so )[^;]+/g), [
-        "b gets the task's own input",
-        'c gets {}',
-      ]);
     });
 
     it('tells a timeout from a lost lock', async () => {

@@ -11,6 +11,8 @@ const plain = new Error('PRIVATE');
 const group = (inner) => new AggregateError([plain, inner]);
 const final = new NonRetryableError('PRIVATE');
 
+const declined = () => new BpmnError('DECLINED');
+
 // A process writes each warning once, so the cases without one come first.
 const CASES = [
   ['an error that classify passes on', plain, (error) => error, null],
@@ -39,7 +41,7 @@ for (const target of anyDatabase()) {
   describe(`errors that decide nothing, on ${target.name}`, () => {
     let engine;
     before(async () => {
-      const registered = { grouped: () => Promise.reject(group(new BpmnError('DECLINED'))) };
+      const registered = { grouped: () => Promise.reject(group(new BpmnError('DECLINED'))), declined };
       const env = { SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S' };
       engine = await TestEngine.start({ database: await target.open(), env, registered });
     });
@@ -75,8 +77,18 @@ for (const target of anyDatabase()) {
       });
     }
 
-    it('warns of an error that is returned instead of thrown', async (t) => {
-      assert.match((await linesUntilEnd(t, () => final)).join(), /returned a NonRetryableError.*throw it/);
+    it('takes an error that is returned for one that is thrown', async (t) => {
+      const seen = [];
+      const handler = ({ attempts }) => (seen.push(attempts) < 2 ? plain : {});
+      assert.deepEqual([await linesUntilEnd(t, handler), seen], [[], [1, 2]]);
+      const steps = [
+        {
+          try: [{ call: 'registered:declined' }],
+          'on-error': { code: 'DECLINED', steps: [{ set: { isCaught: true } }] },
+        },
+      ];
+      const id = await (await Stage.deploy(engine, {}, steps)).start();
+      assert.equal((await engine.ended(id)).variables.isCaught, true);
     });
 
     it("warns in the engine's log for a registered function", async () => {

@@ -21,12 +21,6 @@ export function ignoredClassification(classified: unknown, error: unknown): stri
   return [`classify returned ${value}, ${EFFECT}; ${remedy}`];
 }
 
-export function returnedErrors(result: unknown): string[] {
-  return isFailure(result)
-    ? [`a handler returned a ${result.name}, which counts as its result; throw it instead`]
-    : [];
-}
-
 /** It never throws, even if the thrown value has a getter that does. */
 export function ignoredErrors(thrown: unknown): string[] {
   try {

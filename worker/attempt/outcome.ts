@@ -7,7 +7,7 @@ import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { HandlerContext, Task, WorkerHandler } from '../task.ts';
 import { warnOnce } from '../warn-once.ts';
 import { detailsOf } from './causes.ts';
-import { ignoredClassification, ignoredErrors, isFailure, returnedErrors } from './ignored-errors.ts';
+import { ignoredClassification, ignoredErrors, isFailure } from './ignored-errors.ts';
 import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
@@ -49,8 +49,9 @@ export async function outcomeOf(
   try {
     const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
+    // An error is never a result, so its handler has only forgotten `throw`.
+    if (isError(result)) throw result;
     hasReturned = true;
-    for (const line of returnedErrors(result)) warnOnce(options.log, line);
     return { call: 'complete', fields: { completionId, ...resultFields(result, stringify, options.log) } };
   } catch (error) {
     try {
@@ -151,6 +152,18 @@ export function afterInterruption(report: Report, reason: Error): Report {
 export function afterUnusableResult(task: Task, report: Report): Report {
   if (task.undoable !== true || report.call !== 'failure') return report;
   return { ...report, fields: { ...report.fields, outcome: 'unknown' } };
+}
+
+export const RESULT_MISSING =
+  'the handler returned nothing, but its call has an output; return a result (null if there is none), or remove the output';
+
+/** Fails a task whose `output` would get the task's own body. A retry would do the work again, and return nothing again. */
+export function withNeededResult(task: Task, report: Report): Report {
+  const { call, fields } = report;
+  if (task.needsResult !== true || call !== 'complete' || 'result' in fields || 'resultBase64' in fields)
+    return report;
+  const failure = new NonRetryableError(RESULT_MISSING, { details: '', outcome: 'unknown' });
+  return failureReport(task, failure, failure);
 }
 
 export const STOPPED_WITHOUT_RESULT =

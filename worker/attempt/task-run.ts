@@ -54,6 +54,7 @@ import {
   afterInterruption,
   afterSeenInterruption,
   afterUnusableResult,
+  withNeededResult,
 } from './outcome.ts';
 import { Publisher } from './publisher.ts';
 import { amendedFailure, callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
@@ -187,9 +188,11 @@ export class TaskRun implements Running {
         this.#end({ kind: 'lost', ...seenLoss });
         return;
       }
+      // A handler that has seen its call interrupted has a reason of its own to return nothing.
+      const checked = this.#hasSeenStop ? report : withNeededResult(this.task, report);
       // The slot is freed first, so that the completion can announce it on a stream.
-      if (report.call === 'complete') this.#options.onResult(this);
-      await this.#finish(report);
+      if (checked.call === 'complete') this.#options.onResult(this);
+      await this.#finish(checked);
     } finally {
       cancelDeadline();
       this.#keeper.stop();

@@ -40,6 +40,8 @@ export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
   readonly tokenHash: Uint8Array;
   /** The task's place in its chain (`chains.ts`), or 0 if it was handed out in its turn. */
   readonly chainLength: number;
+  /** The task's call has an `output`. `handOut` sets this. */
+  needsResult: boolean;
 }
 
 export interface SlotOwner<Fetch> {
@@ -85,6 +87,7 @@ export function lockedTask(
     lockToken: token,
     tokenHash,
     chainLength,
+    needsResult: false,
   };
 }
 

@@ -15,7 +15,10 @@ export function handOut(
   locked: readonly LockedTask[],
 ): readonly LockedTask[] | Promise<readonly LockedTask[]> {
   calls.handedOut(workerId, locked);
-  const current = calls.withCurrentInput(locked, MAX_BODY_BYTES);
+  const withInput = (): Promise<CurrentTasks<LockedTask>> | null =>
+    calls.withCurrentInput(locked, MAX_BODY_BYTES);
+  const marking = calls.markNeededResults(locked);
+  const current = marking?.then(() => withInput() ?? { tasks: locked, surplus: [] }) ?? withInput();
   if (current === null) return locked;
   return current.then(
     async ({ tasks, surplus }: CurrentTasks<LockedTask>) => {

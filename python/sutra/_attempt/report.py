@@ -37,6 +37,9 @@ class Report:
 def report_of(handle: Callable[[], object], task: Task, classify: Classify | None, sends_stacks: bool) -> Report:
     try:
         result = handle()
+        # An error is never a result, so its handler has only forgotten `raise`.
+        if isinstance(result, BaseException):
+            raise result
         return Report("complete", {"completionId": _completion_id(task), **_result_fields(result)})
     # This catches SystemExit and a cancellation too, because every attempt must have an end.
     except BaseException as error:

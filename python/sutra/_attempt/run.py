@@ -56,6 +56,10 @@ _RESULT_AFTER_STOP = (
     "the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; "
     "a handler that has skipped or undone its work must raise"
 )
+_RESULT_MISSING = (
+    "the handler returned nothing, but its call has an output; "
+    'return a result (TaskResult("null", "application/json") if there is none), or remove the output'
+)
 _RESULT_AFTER_LOSS = (
     "its result is not reported, because the handler was told that its lock is lost and may have stopped early"
 )
@@ -238,6 +242,7 @@ class Run:
             if await self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
                 await warn("task %s: %s", self.task.id, _RESULT_AFTER_LOSS)
             return
+        report = self._with_needed_result(report)
         if report.call == "complete":
             on_result()
         if not self._has_ended:
@@ -395,6 +400,16 @@ class Run:
         retries = self.task.retries if status == "PENDING" else None
         await self._end(Event("failed", self.task, status, report.error, retries=retries))
         return None
+
+    def _with_needed_result(self, report: Report) -> Report:
+        """Fails a task whose `output` would get the task's own body. A retry would only do the work again."""
+        if not self.task.needs_result or report.call != "complete" or _has_result(report):
+            return report
+        # A handler that has seen its call interrupted has a reason of its own to return nothing.
+        if self._is_interrupted() and self._can_see_abort:
+            return report
+        failure = NonRetryableError(_RESULT_MISSING, details="", outcome="unknown")
+        return failure_report(self.task, failure, failure)
 
     async def _after_seen_interruption(self, report: Report) -> Report:
         """A handler that was told to stop may undo its work and return, so only a result counts as done."""

@@ -88,6 +88,11 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
       description:
         'Compensation can undo this call. Report how the work ended, even after a request to stop.',
     },
+    'needsResult?': {
+      const: true,
+      description:
+        "The call has an `output`, which gets the task's own body if you complete it without a result.",
+    },
     effect: oneOf(['unknown', 'idempotent', 'once']),
     'attemptDeadline?': { ...instant, description: 'No extension of this lock passes it.' },
   }),

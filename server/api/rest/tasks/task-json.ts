@@ -69,6 +69,7 @@ function partsOf(task: LockedTask): readonly Uint8Array[] {
     // `JSON.stringify` omits the following fields when they are undefined.
     deadline: task.deadline?.toISOString(),
     undoable: task.policy.isUndoable,
+    needsResult: task.needsResult || undefined,
     effect: task.terms.effect ?? 'unknown',
     attemptDeadline: attemptDeadlineOf(task)?.toISOString(),
   });
