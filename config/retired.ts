@@ -58,6 +58,12 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
   },
   {
     kind: 'flag',
+    command: 'config',
+    name: '--check',
+    reason: 'The defaults are the recommended settings, and `sutra config` fails for an invalid one.',
+  },
+  {
+    kind: 'flag',
     command: 'db migrate',
     name: '--raise-format',
     reason: "The upgrade raises the database's format itself.",

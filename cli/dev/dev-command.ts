@@ -117,11 +117,8 @@ async function checkFolder(folder: string, { types }: DevOptions): Promise<void>
 /** Every save is deployed without a key. So this engine must never be a replica of a real one, nor reachable from elsewhere. */
 function forDevelopment({ settings, entries }: LoadedSettings): Settings {
   const given = entries.filter(({ source }) => source !== 'default').map(({ key }) => key);
-  // A new project sets the outage tolerance, which does nothing without an issuer.
   const ignored = given.filter((key) =>
-    /^sutra\.(?:datasource\.|auth\.(?!oidc\.outage-tolerance)|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(
-      key,
-    ),
+    /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key),
   );
   if (ignored.length > 0) print(`sutra dev does not use ${ignored.join(', ')}`);
   return {
@@ -154,7 +151,7 @@ function startWorker(command: string, url: string, lifecycle: Lifecycle): Proces
 }
 
 function logLine(event: string, fields: Readonly<Record<string, unknown>> = {}): void {
-  if (event === 'embedded-database' || event === 'incident.raised') return;
+  if (event === 'incident.raised') return;
   const text = JSON.stringify(fields, (_key, value: unknown) =>
     value instanceof Error ? value.message : value,
   );

@@ -21,7 +21,6 @@ import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
 import { qElementsPage } from './q-elements-page.ts';
-import { recommendedSettingsFiles } from './recommended-settings.ts';
 import { responseTypes } from './response-types.ts';
 import { routesPage } from './routes-page.ts';
 import { rulesPage } from './rules-page.ts';
@@ -48,7 +47,6 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
     sdkPage(),
     ...schemaFiles(),
     ...modelerPluginFiles(),
-    ...recommendedSettingsFiles(),
     ['llms.txt', llmsText()],
     ['docs/reference/lint.md', await lintPage()],
   ]);

@@ -6,7 +6,6 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parseAllDocuments } from 'yaml';
 import { loadSettings } from '../../../config/load.ts';
-import { differencesFromRecommended } from '../../../config/recommended.ts';
 import { startEngine } from '../../../server/engine.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
@@ -47,12 +46,6 @@ function settingsOf(t, file) {
   writeFileSync(path, mounted[file].text);
   const env = { ...ofImage, ...variables[file], SUTRA_HTTP_PORT: '0' };
   return loadSettings({ env: { ...env, SUTRA_CONFIG: join(root, env.SUTRA_CONFIG) }, cwd: root });
-}
-
-for (const file of Object.keys(variables)) {
-  it(`${file} gives the engine the recommended settings`, (t) => {
-    assert.deepEqual(differencesFromRecommended(settingsOf(t, file)), []);
-  });
 }
 
 const hasIpv6 = Object.values(networkInterfaces())
