@@ -213,7 +213,6 @@ const quietLog = {
   info: () => {},
   warn: (event: string, fields?: Readonly<Record<string, unknown>>) => {
     // The demo's first line already says that the database is embedded.
-    if (event === 'embedded-database') return;
     process.stderr.write(`warning: ${event} ${JSON.stringify(fields ?? {})}\n`);
   },
   error: (event: string, fields?: Readonly<Record<string, unknown>>) => {

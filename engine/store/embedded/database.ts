@@ -10,7 +10,7 @@
  * E3 One session. While a transaction is open, all others wait their turn, first come first served.
  * E4 When the thread dies, calls reject as unavailable; with a directory, the next one starts it again. If that start fails,
  *    calls reject at once with its error, while further starts are tried in the background.
- * E5 A killed process loses no committed work. A power failure may: nothing is ever flushed to the disk.
+ * E5 With a directory, a commit is flushed before it is answered (`flush.ts`), so no kill or power failure loses it.
  * E6 A PANIC, such as that of a full disk under the WAL, ends the thread. PGlite would go on without a recovery.
  */
 import { existsSync } from 'node:fs';
@@ -33,12 +33,6 @@ import type { DirectoryLock } from './directory-lock.ts';
 import { EmbeddedHost } from './host.ts';
 import { EmbeddedListener } from './listener.ts';
 import { EmbeddedSocket } from './socket.ts';
-
-/** The server logs this at every start on the embedded database. */
-export const EMBEDDED_NOTICE =
-  'running on the embedded database: committed work survives a crash or kill of this process, but not a power ' +
-  'failure or a crash of the machine, because nothing is flushed to the disk; and only one engine can use it. ' +
-  'For anything that must not be lost, set sutra.datasource.url to a PostgreSQL server.';
 
 export interface EmbeddedDatabaseOptions {
   /** Without a directory, the data is kept in memory and goes with the process. */

@@ -7,11 +7,13 @@
  */
 import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { inspect } from 'node:util';
 import { parentPort, workerData } from 'node:worker_threads';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { PGlite } from '@electric-sql/pglite';
+import { PGlite, type PGliteOptions } from '@electric-sql/pglite';
 import { asError, isError } from '../../../base/as-error.ts';
+import { flushing, FLUSHING_PARAMETERS, flushPath, flushTree } from './flush.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
 if (parentPort === null) throw new TypeError('embedded-worker runs in a worker thread');
@@ -31,20 +33,22 @@ function post(message: FromWorker, transfer: ArrayBuffer[] = []): void {
  * does that itself, because another thread would have to compile PostgreSQL a second time.
  */
 async function open({ directory, snapshotFile }: EmbeddedWorkerData): Promise<PGlite> {
-  if (directory === null) return start(null, snapshotFile);
+  if (directory === null) return start({ startParams: IN_MEMORY_PARAMETERS }, snapshotFile);
   if (!existsSync(directory)) {
     const draft = `${directory}.new`;
     await rm(draft, { recursive: true, force: true });
-    await (await start(draft, snapshotFile)).close();
+    await (await start({ dataDir: draft }, snapshotFile)).close();
+    await flushTree(draft);
     await rename(draft, directory);
+    await flushPath(dirname(directory));
   }
-  return start(directory, null);
+  return start({ dataDir: directory, startParams: FLUSHING_PARAMETERS, extensions: { flushing } }, null);
 }
 
-async function start(directory: string | null, snapshotFile: string | null): Promise<PGlite> {
+async function start(options: PGliteOptions, snapshotFile: string | null): Promise<PGlite> {
   let fatalLine = '';
   const database = new PGlite({
-    ...(directory === null ? { startParams: IN_MEMORY_PARAMETERS } : { dataDir: directory }),
+    ...options,
     ...(snapshotFile === null ? {} : { loadDataDir: new Blob([await readSnapshot(snapshotFile)]) }),
     onStderr: (line) => {
       if (/\b(?:FATAL|PANIC):/.test(line)) fatalLine = line;

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import type { Statement } from '../../../../engine/store/driver/database.ts';
-import { EMBEDDED_NOTICE, openEmbeddedDatabase } from '../../../../engine/store/embedded/database.ts';
+import { openEmbeddedDatabase } from '../../../../engine/store/embedded/database.ts';
 import { collectingLog } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { recordEvidence } from '../../../support/evidence.ts';
@@ -242,8 +242,17 @@ describe('the embedded database', () => {
     await database.close();
   });
 
-  it('says what it is not safe against and what to use instead', () => {
-    assert.match(EMBEDDED_NOTICE, /power failure/);
-    assert.match(EMBEDDED_NOTICE, /sutra\.datasource\.url/);
+  it('flushes its log at a commit (E5)', async () => {
+    const database = await openEmbeddedDatabase({ directory: await migrated() });
+    const countFlushes = async () => {
+      await database.run({ name: '', text: 'SELECT pg_stat_force_next_flush()' }, []);
+      const text = `SELECT sum(fsyncs)::integer AS count FROM pg_stat_io WHERE object = 'wal'`;
+      return (await database.run({ name: '', text }, []))[0].count;
+    };
+    const first = await countFlushes();
+    await database.knex.raw('CREATE TABLE kept (id integer)');
+    const second = await countFlushes();
+    await database.close();
+    assert.ok(second > first);
   });
 });
