@@ -3,7 +3,7 @@
  *
  * The runtime's URL class cannot do it: it takes no list of hosts, and reads a password with `#` or `?` as a port and a
  * fragment. Where libpq would refuse a URL that node-postgres takes (`+` for a space, a bare `%` or `@` in the password,
- * an unknown parameter), it is taken here too.
+ * an unknown parameter), it is taken here too. But a parameter is never ignored if it asks for security or chooses a database.
  *
  * - No message quotes the URL, and `shown` holds no part of a password, encoded or not.
  */
@@ -68,6 +68,13 @@ const KNOWN = new Set([
   'query_timeout',
 ]);
 
+/** Matches the names, in any driver's spelling, of parameters that ask for security or choose a server, database, schema or role. */
+const DECISIVE_NAME =
+  /ssl|tls|gssenc|channelbinding|^require(?:auth|peer)$|schema|searchpath|^service|^(?:db|dbname|database|host|port|socket|user|username|role)$/;
+/** These ask for what the engine does anyway, or for nothing that protects the connection. */
+const HARMLESS_PAIR =
+  /^(?:(?:sslcompression|sslsni|ssl_max_protocol_version)=.*|gssencmode=(?:disable|prefer)|sslcertmode=allow|(?:schema|currentSchema)=public|[^=]*=)$/s;
+
 const SECRET_NAME = /pass|pwd|secret|token/i;
 const HIDDEN = '***';
 
@@ -88,6 +95,13 @@ export function parseDatabaseUrl(text: string): DatabaseUrlResult {
   const hosts = readHosts(authority, read.parameters);
   if (typeof hosts === 'string') return refuse(hosts);
   const isAmbiguous = read.hasStrayAt || `${path}${fragment}`.includes('@');
+  const [unsupported] = read.unsupported;
+  if (unsupported !== undefined) {
+    return refuse(
+      `the engine does not support the parameter ${isAmbiguous ? HIDDEN : unsupported}, and without it may connect elsewhere ` +
+        'or less securely; remove it, and use sslmode, channel_binding or sutra.datasource.schema',
+    );
+  }
   const credentials = at < 0 ? '' : `${user}${password === undefined ? '' : `:${HIDDEN}`}@`;
   const shown = isAmbiguous
     ? HIDDEN
@@ -116,9 +130,12 @@ function endOfCredentials(rest: string): number {
 
 function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 'shown'> & {
   readonly hasStrayAt: boolean;
+  /** The names of the unknown parameters that must not be ignored. One that may be part of a password is hidden. */
+  readonly unsupported: readonly string[];
 } {
   const parameters = new Map<string, string>();
   const ignored: string[] = [];
+  const unsupported: string[] = [];
   const shown: string[] = [];
   let hasStrayAt = false;
   let isAfterSecret = false;
@@ -126,6 +143,7 @@ function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 
     const [written = ''] = pair.split('=', 1);
     const name = decode(written);
     const value = decode(pair.slice(written.length + 1).replaceAll('+', ' '));
+    if (isUnsupported(name, value)) unsupported.push(isAfterSecret ? HIDDEN : name);
     if (KNOWN.has(name)) {
       if (value !== '') parameters.set(name, value);
     } else if (isAfterSecret) {
@@ -139,7 +157,12 @@ function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 
     const isSecret = SECRET_NAME.test(name) || (name === 'options' && SECRET_NAME.test(value));
     shown.push(isSecret ? `${written}=${HIDDEN}` : pair);
   }
-  return { parameters, ignored, shown: shown.join('&'), hasStrayAt };
+  return { parameters, ignored, shown: shown.join('&'), hasStrayAt, unsupported };
+}
+
+function isUnsupported(name: string, value: string): boolean {
+  const letters = name.toLowerCase().replaceAll(/[^a-z]/g, '');
+  return !KNOWN.has(name) && DECISIVE_NAME.test(letters) && !HARMLESS_PAIR.test(`${name}=${value}`);
 }
 
 /** Returns the URL's hosts, or an error message. Query parameters override the hosts and ports before the path. */

@@ -60,6 +60,23 @@ describe('a database URL', () => {
     }
   });
 
+  it('is refused for an unknown parameter that asks for security or chooses a database', () => {
+    const parse = (query) => parseDatabaseUrl(`postgres://h/d?${query}`);
+    const refused =
+      'require_auth=scram-sha-256 gssencmode=require sslMode=require sslcrldir=/c service=s schema=app database=x';
+    for (const query of refused.split(' '))
+      assert.match(parse(query).message, new RegExp(`parameter ${query.split('=')[0]},`));
+    for (const query of [
+      'schema=public',
+      'gssencmode=disable',
+      'sslcompression=0',
+      'connection_limit=5',
+      'keepalives=1',
+    ])
+      assert.equal(parse(query).ok, true, query);
+    assert.doesNotMatch(parse('password=a&ssl-hunter2').message, /hunter2/);
+  });
+
   it('is shown without its password, and otherwise as it was written', () => {
     assert.equal(
       read('postgres://u:p@a:1,b:2/d?sslmode=require&sslpassword=x').shown,

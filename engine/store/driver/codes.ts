@@ -93,7 +93,8 @@ export const storeCodes = {
   'SUTRA.STORE.DATABASE_UNSUITABLE': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning: 'The engine cannot run on this database: the server is too old, or it refused a statement.',
+    meaning:
+      'The engine cannot run on this database: the server is too old, a sequence is behind its table, or a statement was refused.',
     remedy: 'Nothing was changed. The message has the reason. Use PostgreSQL 13 or later.',
   },
   'SUTRA.STORE.PERMISSION_DENIED': {

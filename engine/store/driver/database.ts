@@ -9,6 +9,7 @@
  * D3 When the database cannot be reached, calls reject with `SUTRA.PERSISTENCE_UNAVAILABLE` within a bounded time. Nothing is
  *    queued without bound.
  * D4 With a synchronous standby, `transaction` resolves only when the standby has all that it wrote or read.
+ * D5 A write resolves only when it is flushed, whatever the server's `synchronous_commit` is.
  */
 import type { Knex } from 'knex';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';

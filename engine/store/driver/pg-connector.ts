@@ -13,6 +13,7 @@ import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
 import { asError } from '../../../base/as-error.ts';
 import type { DatabaseHost } from '../../../base/database-url.ts';
+import { requireChannelBinding } from './channel-binding.ts';
 import { codeOf, outageError } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
 import type { Login } from './pg-login.ts';
@@ -32,6 +33,8 @@ export interface ServerFacts {
   /** `synchronous_standby_names` is set. */
   readonly hasStandby: boolean;
   readonly synchronousCommit: string;
+  /** `session_replication_role` is `replica`, as a loader of data may leave it for a role or a database. */
+  readonly skipsTriggers: boolean;
   /** The role may run `AWAIT_STANDBY`, as every role may by default. */
   readonly mayEmit: boolean;
 }
@@ -47,6 +50,7 @@ SELECT pg_backend_pid() AS "pid",
   ) AS "mayUseLz4",
   current_setting('synchronous_standby_names') <> '' AS "hasStandby",
   current_setting('synchronous_commit') AS "synchronousCommit",
+  current_setting('session_replication_role') = 'replica' AS "skipsTriggers",
   EXISTS (
     SELECT FROM pg_catalog.pg_proc
     WHERE proname = 'pg_logical_emit_message' AND proargtypes[2] = 'text'::regtype
@@ -206,6 +210,8 @@ export class PgConnector {
     client.on('notice', ({ routine }) => {
       if (routine === 'SyncRepWaitForLSN') abandon(client, outageError('STANDBY_MISSING'));
     });
+    if (this.#target.parameters.get('channel_binding') === 'require')
+      requireChannelBinding(client, ssl !== false);
     const giveUp = (): void => void client.connection.stream.destroy();
     try {
       purpose.signal?.throwIfAborted();

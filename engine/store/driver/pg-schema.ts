@@ -1,8 +1,9 @@
 /**
  * Chooses the schema of the engine's tables.
  *
- * `sutra.datasource.schema` is taken as it is. Without it, tables that exist win over the URL's `search_path`: release
- * 0.1.0 put them into `public` whatever the URL said, or, behind a pooler, into the role's default schema.
+ * `sutra.datasource.schema` is taken as it is. Without it, the engine looks for its tables on the URL's `search_path`. Release 0.1.0
+ * put them into `public` whatever the URL said, or, behind a pooler, into the role's default schema. If they are only there,
+ * nobody can tell whether the URL means that installation or a second one, so it is refused.
  */
 import type pg from 'pg';
 import type { Log } from '../../telemetry/observe.ts';
@@ -46,9 +47,11 @@ export async function findSchema(client: pg.Client, search: SchemaSearch, log: L
   const ofRole = isProxied ? (defaults?.path ?? []) : [];
   const wanted = named[0] ?? (target.isPooled === true ? ofRole[0] : undefined) ?? 'public';
   const found = await findInstallation(client, [...named, ...ofRole, 'public']);
-  if (found !== null && named.length > 0 && found !== wanted) {
-    const notice = `the URL's search_path begins with ${wanted}, but the engine's tables are in ${found}, and are used there`;
-    log.warn('database.search-path-ignored', { notice });
+  if (found !== null && named.length > 0 && !named.includes(found)) {
+    throw new Error(
+      `the URL's search_path begins with ${wanted}, but the engine's tables are in ${found}; ` +
+        `set sutra.datasource.schema to ${found} to use them, or to ${wanted} for a new installation`,
+    );
   }
   return found ?? wanted;
 }

@@ -19,6 +19,7 @@ import { PgWatch } from './pg-watch.ts';
 import type { PooledClient } from './pooled-client.ts';
 import { ReplacedUserWatch } from './replaced-user.ts';
 import {
+  durableCommit,
   IDLE_SETTING,
   keepAliveSettings,
   plannerSettings,
@@ -55,7 +56,6 @@ export class PgSessions {
   readonly #configuredSchema: string | null;
   readonly #keepsSession = new Map<DatabaseHost, Promise<boolean>>();
   #hasLostSession = false;
-  #hasWarnedOfCommits = false;
   #database: string | null | undefined;
   #schema: string | undefined;
 
@@ -87,7 +87,6 @@ export class PgSessions {
       else await client.query(SET_SETTINGS.text, values);
       client.idleLimitMs = limitMsOf(settings.get(IDLE_SETTING) ?? '');
       if (facts.mayEmit) client.standbyCheckAt = 0;
-      this.#checkCommits(facts);
       return client;
     } catch (error) {
       void client.end();
@@ -128,15 +127,6 @@ export class PgSessions {
     await this.#userWatch?.close();
   }
 
-  #checkCommits({ hasStandby, synchronousCommit }: ServerFacts): void {
-    const isAsynchronous = hasStandby && (synchronousCommit === 'off' || synchronousCommit === 'local');
-    if (!isAsynchronous || this.#hasWarnedOfCommits) return;
-    this.#hasWarnedOfCommits = true;
-    this.#log.warn('database.asynchronous-commit', {
-      notice: `synchronous_commit is ${synchronousCommit}, so commits do not wait for the standby: a failover can lose acknowledged work`,
-    });
-  }
-
   async #connect(name: string): Promise<Connected> {
     if (this.#database === undefined) this.#database = await this.#findDatabase();
     const connected = await this.#connector.connect(name, this.#database);
@@ -145,7 +135,10 @@ export class PgSessions {
     return connected;
   }
 
-  /** `dbname` overrides the URL's path, as in libpq, unless the path's database has our tables: release 0.1.0 ignored `dbname`. */
+  /**
+   * `dbname` overrides the URL's path, as in libpq. Release 0.1.0 ignored it, so the path's database may have our tables. Nobody
+   * can then tell which database is meant.
+   */
   async #findDatabase(): Promise<string | null> {
     const { database, parameters } = this.#target;
     const named = parameters.get('dbname') ?? database;
@@ -158,15 +151,18 @@ export class PgSessions {
     if (other === null) return named;
     try {
       if ((await findInstallation(other.client, ['public'])) === null) return named;
-      this.#log.warn('database.dbname-ignored', { database: other.client.database });
-      return database;
+      throw new Error(
+        `the URL has dbname, but the database ${String(other.client.database)} of its path has the engine's tables; ` +
+          'write the database that you mean as the path, and remove dbname',
+      );
     } finally {
       void other.client.end();
     }
   }
 
   /** Later settings override earlier ones. The URL's settings reach a server by themselves, but not through a pooler. */
-  #settings(schema: string, { version, mayUseLz4 }: ServerFacts, isProxied: boolean): Map<string, string> {
+  #settings(schema: string, facts: ServerFacts, isProxied: boolean): Map<string, string> {
+    const { version, mayUseLz4, synchronousCommit, skipsTriggers } = facts;
     const { statementMs, idleInTransactionMs } = this.#timeouts;
     const defaults = new Map(
       Object.entries({
@@ -186,6 +182,12 @@ export class PgSessions {
       ...defaults,
       ...own,
       ...Object.entries(requiredSettings),
+      [
+        'synchronous_commit',
+        durableCommit(this.#target.settings.get('synchronous_commit'), synchronousCommit),
+      ],
+      // Guards and cascading deletes are triggers. A role that may not change this setting gets the server's refusal.
+      ...Object.entries(skipsTriggers ? { session_replication_role: 'origin' } : {}),
       ['search_path', pg.escapeIdentifier(schema)],
     ]);
   }

@@ -42,14 +42,8 @@ export function readTarget(text: string, log: Log): PgTarget {
   if (!parsed.ok) throw urlInvalid(`cannot be read: ${parsed.message}`);
   const { parameters, ignored } = parsed.url;
   if (ignored.length > 0) log.warn('database.url-parameters-ignored', { names: ignored });
-  // The driver cannot insist on channel binding, and a refusal would stop installations that run today.
-  if (parameters.get('channel_binding') === 'require') {
-    const notice =
-      'channel_binding=require is not enforced: the engine uses channel binding if the server offers it, and ' +
-      'otherwise logs in without it. Write sslmode=verify-full to prove which server answers, and ' +
-      'channel_binding=prefer to end this warning.';
-    log.warn('database.channel-binding-not-enforced', { notice });
-  }
+  oneOf(parameters, 'channel_binding', ['disable', 'prefer', 'require']);
+  oneOf(parameters, 'ssl_min_protocol_version', ['TLSv1', 'TLSv1.1', 'TLSv1.2', 'TLSv1.3']);
   const settings = settingsIn(parameters.get('options') ?? '');
   for (const name of SETTING_PARAMETERS) {
     const value = parameters.get(name);

@@ -47,6 +47,15 @@ export const keepAliveSettings: Readonly<Record<string, string>> = {
   tcp_keepalives_count: '3',
 };
 
+/**
+ * Returns the `synchronous_commit` of the engine's sessions. A value that waits for the disk and for a synchronous standby is kept,
+ * the URL's before the server's. It is always set, so that a reload of the server's configuration cannot turn it off.
+ */
+export function durableCommit(ofUrl: string | undefined, ofServer: string): string {
+  const isDurable = (value = ''): boolean => /^(?:on|remote_write|remote_apply)$/i.test(value);
+  return [ofUrl, ofServer].find((value) => isDurable(value)) ?? 'on';
+}
+
 export const IDLE_SETTING = 'idle_in_transaction_session_timeout';
 
 /** The session's encryption keys, which the guard of the payload tables checks. */

@@ -16,11 +16,8 @@ export const FENCE_TRIGGERS = [
   fenceTrigger('outbox', 'split_claims', 'UPDATE OF claimed_at', 'claim'),
 ];
 
-/**
- * A split's transactions need no encryption keys, because they write no payload. Their commits are durable whatever the server's
- * setting, because each side acts on the other's.
- */
-const PASSING = { [SPLITTING_SETTING]: 'on', [KEYS_SETTING]: 'any', synchronous_commit: 'on' };
+/** A split's transactions need no encryption keys, because they write no payload. */
+const PASSING = { [SPLITTING_SETTING]: 'on', [KEYS_SETTING]: 'any' };
 
 /** Returns a view of the database whose transactions pass the fence. */
 export function pastFence(database: Database): Pick<Database, 'transaction'> {

@@ -67,13 +67,14 @@ for (const target of postgresqlOnly()) {
       assert.deepEqual(await schemas(), ['wf']);
     });
 
-    it("stays public when the tables are there despite the URL's search_path", async () => {
+    it("must be stated if the tables are in public and the URL's search_path leaves that out", async () => {
       await withEngine(url, beginOrder);
       await sql(url, 'CREATE SCHEMA wf');
-      await withEngine(`${url}${IN_WF}`, async (engine, lines) => {
-        await finishOrder(engine);
-        assert.match(lines.join(), /warn database\.search-path-ignored/);
-      });
+      await assert.rejects(
+        withEngine(`${url}${IN_WF}`, finishOrder),
+        /set sutra\.datasource\.schema to public/,
+      );
+      await withEngine(`${url}?search_path=wf,public`, finishOrder);
       assert.deepEqual(await schemas(), ['public']);
     });
 

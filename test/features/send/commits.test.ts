@@ -14,12 +14,7 @@ if (hasServerPrograms)
     let server, url, engine, listener, sessions;
     const notifiers = [];
     before(async () => {
-      const settings = {
-        max_prepared_transactions: '2',
-        synchronous_standby_names: 'absent',
-        synchronous_commit: 'local',
-      };
-      server = await OwnPostgres.start({}, settings);
+      server = await OwnPostgres.start({}, { max_prepared_transactions: '2' });
       url = server.url();
       engine = await TestEngine.start({ env: { SUTRA_DATASOURCE_URL: url } });
       await engine.deploy(turnstile());
@@ -45,19 +40,20 @@ if (hasServerPrograms)
     }
 
     it('waits for the standby together with the others', async () => {
+      await sql(url, `ALTER SYSTEM SET synchronous_standby_names = 'absent'`, 'SELECT pg_reload_conf()');
+      // The engine's heartbeat is the first to wait.
+      await eventually(async () => (await count(url, `pg_stat_activity WHERE wait_event = 'SyncRep'`)) > 0);
       for (const [index, session] of sessions.entries())
-        await session.query(`BEGIN; SET LOCAL synchronous_commit = on; ${index % 2 ? SEND : ENQUEUE}`);
+        await session.query(`BEGIN; ${index % 2 ? SEND : ENQUEUE}`);
       const commits = Promise.all(sessions.map((session) => session.query('COMMIT')));
-      const waiting = `pg_stat_activity WHERE wait_event = 'SyncRep'`;
+      const waiting = `pg_stat_activity WHERE wait_event = 'SyncRep' AND query = 'COMMIT' AND application_name <> 'sutra'`;
       // Each second has one notifier, and those wait for each other.
       const notifying = `pg_locks WHERE locktype = 'advisory' AND classid = 1937077380`;
       await eventually(
         async () => (await count(url, waiting)) + (await count(url, notifying)) - 1 === sessions.length,
       );
-      await eventually(async () => {
-        await sql(url, `SELECT pg_cancel_backend(pid) FROM ${waiting}`);
-        return (await count(url, 'external_task')) === sessions.length;
-      });
+      await sql(url, 'ALTER SYSTEM RESET synchronous_standby_names', 'SELECT pg_reload_conf()');
+      await eventually(async () => (await count(url, 'external_task')) === sessions.length);
       await commits;
     });
 

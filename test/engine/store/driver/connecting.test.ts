@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { inspect } from 'node:util';
 import { openPgDatabase } from '../../../../engine/store/driver/pg-database.ts';
@@ -43,14 +45,25 @@ describe('a start without a server', () => {
     );
   });
 
-  it('warns that channel binding is not enforced, only where the URL requires it', async () => {
-    const url = `postgres://u@127.0.0.1:${await freePort()}/d`;
-    for (const [value, count] of Object.entries({ require: 1, prefer: 0, disable: 0 })) {
-      const log = collectingLog();
-      await assert.rejects(connect(`${url}?channel_binding=${value}`, log), /connection refused/);
-      const warnings = log.lines.filter((line) => /^warn .*not enforced.*verify-full/.test(line));
-      assert.equal(warnings.length, count, value);
-    }
+  it('refuses a misspelt demand for security', async () => {
+    for (const query of ['channel_binding=required', 'ssl_min_protocol_version=1.3'])
+      await assert.rejects(connect(`postgres://u@127.0.0.1:${await freePort()}/d?${query}`), {
+        code: 'SUTRA.STORE.URL_INVALID',
+      });
+  });
+
+  it('sends no password in the clear under channel_binding=require', async (t) => {
+    const ASK_FOR_PASSWORD = Buffer.from([0x52, 0, 0, 0, 8, 0, 0, 0, 3]);
+    const received = [];
+    const server = createServer((socket) => {
+      socket.on('data', (bytes) => received.push(bytes)).once('data', () => socket.write(ASK_FOR_PASSWORD));
+    });
+    t.after(() => server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const url = `postgres://u:hunter2@127.0.0.1:${server.address().port}/d?sslmode=disable&channel_binding=require`;
+    await refused(url, /password without SCRAM/);
+    await once(server.close(), 'close');
+    assert.doesNotMatch(Buffer.concat(received).toString(), /hunter2/);
   });
 
   it('gives no reason that could quote a password with a bare slash', async () => {
@@ -156,6 +169,17 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       );
     });
 
+    it('is refused under channel_binding=require if the login is not bound to TLS', async () => {
+      const app = server.url('postgres', `app:${encodeURIComponent('p#s?w@r:d/%')}`);
+      await refused(
+        `${server.url()}?sslmode=require&channel_binding=require`,
+        /accepted the login without it/,
+      );
+      await refused(`${app}?sslmode=disable&channel_binding=require`, /has no TLS/);
+      assert.equal(await isEncrypted(`${app}?channel_binding=require`), true);
+      assert.equal(await isEncrypted(`${server.url()}?sslmode=require&channel_binding=prefer`), true);
+    });
+
     it('is quoted when it refuses a password or a database', async () => {
       await refused(
         server.url('postgres', 'app:wrong'),
@@ -185,8 +209,8 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       await assert.rejects(connect(`${list}?target_session_attrs=master`), /none of any/);
     });
 
-    it('is used with the database of dbname, unless the tables are in that of the path', async () => {
-      assert.equal((await connect(`${server.url()}?dbname=other`))?.database, 'postgres');
+    it('is used with the database of dbname, and refused if the tables are in that of the path', async () => {
+      await refused(`${server.url()}?dbname=other`, /remove dbname/);
       assert.equal((await connect(`${server.url('absent')}?dbname=other`))?.database, 'other');
     });
 

@@ -43,6 +43,38 @@ for (const target of postgresqlOnly()) {
       await store.drop();
     });
 
+    for (const isPooled of hasPgBouncer ? [false, true] : [false])
+      it(`flushes commits and fires triggers, ${isPooled ? 'behind a pooler' : 'directly'}`, async () => {
+        const alter = `ALTER DATABASE ${new URL(url).pathname.slice(1)} SET`;
+        const text = `SELECT current_setting('synchronous_commit') AS "commit", current_setting('session_replication_role') AS "role"`;
+        for (const [given, commit] of Object.entries({
+          off: 'on',
+          local: 'on',
+          remote_apply: 'remote_apply',
+        })) {
+          await sql(
+            url,
+            `${alter} synchronous_commit = ${given}`,
+            `${alter} session_replication_role = replica`,
+          );
+          await pooler?.stop();
+          pooler = isPooled ? await startPgBouncer(url, { pool_mode: 'transaction' }) : undefined;
+          const database = await openPgDatabase({ url: pooler?.url ?? url, poolMax: 1 });
+          const read = (runner) => runner.run({ name: '', text }, []);
+          const seen = await Promise.all([read(database), database.transaction(read)]).finally(() =>
+            database.close(),
+          );
+          assert.deepEqual(
+            seen.flat(),
+            [
+              { commit, role: 'origin' },
+              { commit, role: 'origin' },
+            ],
+            given,
+          );
+        }
+      });
+
     it('works over a direct connection', async () => {
       await withEngine(url, runOrder);
       await assertSession(`${url}?${OPTIONS}`, true);
