@@ -178,7 +178,7 @@ async function upgrade(database: Database, { lockWaitMs }: Migration, log: Log) 
 }
 
 /** Adds the missing guards and returns them, and drops those of a split that has ended. */
-async function repairGuards(database: Database, lockWaitMs: number): Promise<readonly Guard[]> {
+export async function repairGuards(database: Database, lockWaitMs: number): Promise<readonly Guard[]> {
   const message = `waited ${lockWaitMs} ms for a session that uses a table`;
   const patience = {
     until: performance.now() + lockWaitMs,

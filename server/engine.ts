@@ -16,7 +16,6 @@ import { createHeartbeatLoop } from '../engine/scheduler/heartbeat-loop.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
-import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
 import { readFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
@@ -32,7 +31,7 @@ import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
-import { warnOfLaggingSequences, warnOfMissingGuards } from './start-warnings.ts';
+import { requireCurrentSequences, restoreMissingGuards } from './start-checks.ts';
 
 export interface EngineOptions {
   /** The settings from `loadSettings`. A copy with other values must have exactly the same fields. */
@@ -94,19 +93,18 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   const { secrets, databasePassword } = options;
   const database =
     options.database ?? (await openDatabase({ dataDir, log, secrets, databasePassword, ...datasource }));
-  if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   let keyring: Keyring;
   try {
     await migrate(database, { log });
     await readFormat(database);
     keyring = new Keyring(database, options.settings.encryption.keys, log);
     await keyring.load();
+    await requireCurrentSequences(database);
+    await restoreMissingGuards(database, log);
   } catch (error) {
     await database.close();
     throw withServerReason(error);
   }
-  await warnOfLaggingSequences(database, log);
-  await warnOfMissingGuards(database, log);
   return startParts(options, database, keyring, log);
 }
 

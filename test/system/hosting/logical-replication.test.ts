@@ -17,7 +17,6 @@ import { blockWith } from '../manual/page-blocks.ts';
 const run = promisify(execFile);
 const start = async (server) =>
   TestEngine.start({ database: await openPgDatabase({ url: server.url(), poolMax: 4 }) });
-const warningsOf = ({ log }) => log.lines.filter((line) => line.includes('database.sequence'));
 
 async function status(server, verb = 'status') {
   const env = { SUTRA_DATASOURCE_URL: server.url() };
@@ -67,7 +66,6 @@ if (hasServerPrograms) {
       assert.deepEqual(await sql(destination.url(), CHECKSUMS), await sql(source.url(), CHECKSUMS));
 
       engine = await start(destination);
-      assert.deepEqual(warningsOf(engine), []);
       await report(engine, held, 'publish', { values: ['two'] });
       const published = await sql(
         destination.url(),
@@ -80,20 +78,13 @@ if (hasServerPrograms) {
       assert.equal((await engine.complete(held, {})).status, 200);
     });
 
-    it('has the triggers that were created during the copy named as missing, and restored', async () => {
+    it('has the triggers that were created during the copy restored by the start, and a disabled one by a migration', async () => {
       const triggersOf = (server) =>
         sql(
           server.url(),
           'SELECT pg_get_triggerdef(oid), tgenabled FROM pg_trigger WHERE NOT tgisinternal ORDER BY 1',
         );
-      const missing = (await triggersOf(source)).length - (await triggersOf(destination)).length;
-      assert.ok(missing >= 22);
-      assert.equal(
-        (await status(destination)).match(/^guard +the trigger \w+ on \w+ is missing/gm).length,
-        missing,
-      );
-      assert.equal(engine.log.lines.filter((line) => line.includes('database.guards-missing')).length, 1);
-      assert.equal((await status(destination, 'migrate')).match(/^restored /gm).length, missing);
+      assert.equal(engine.log.lines.filter((line) => line.includes('database.guards-restored')).length, 1);
       assert.deepEqual(await triggersOf(destination), await triggersOf(source));
 
       await sql(destination.url(), 'ALTER TABLE run DISABLE TRIGGER refuse_removed_tenant');
@@ -117,18 +108,15 @@ if (hasServerPrograms) {
       assert.equal(await post(), 429);
     });
 
-    it('has a sequence that was left out named at the start and by the status, with a statement that mends it', async () => {
+    it('does not start with a sequence that was left out, and names the statement that mends it', async () => {
       await engine.stop();
       await sql(destination.url(), 'ALTER SEQUENCE instance_event_number_seq RESTART');
       const [, remedy] = /^sequence +public.instance_event_number_seq is behind.* run: (.*)$/m.exec(
         await status(destination),
       );
-      engine = await start(destination);
-      assert.deepEqual(
-        warningsOf(engine).map((line) => line.includes(remedy)),
-        [true],
-      );
+      await assert.rejects(start(destination), ({ message }) => message.includes(remedy));
       await sql(destination.url(), remedy);
+      engine = await start(destination);
       assert.doesNotMatch(await status(destination), /^sequence/m);
     });
 
