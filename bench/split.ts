@@ -22,7 +22,6 @@ const SETTINGS = {
   SUTRA_ADMIN_OPEN: 'false',
   SUTRA_ADMIN_API_KEY: 'env:ADMIN_API_KEY',
   SUTRA_ENCRYPTION_KEYS: 'env:PAYLOAD_KEYS',
-  SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT30S',
 };
 
 const options = readArguments('npm run bench:split -- [options]', {

@@ -14,11 +14,11 @@ export const taskRows = {
   'sutra.external-task.outage-grace': {
     field: 'externalTask.outageGraceMs',
     kind: 'duration',
-    default: 'PT0S',
+    default: 'PT30S',
     minMs: 0,
     maxMs: 3_600_000,
     meaning:
-      'After an outage of the database, the locks that workers held before it last at least this much longer, so that finished work is not repeated. Zero turns this off.',
+      'After an outage of the database or of all replicas, the locks that workers held before it last at least this much longer, so that finished work is not repeated. Zero turns this off.',
   },
   'sutra.external-task.max-lock-duration': {
     field: 'externalTask.maxLockDurationMs',

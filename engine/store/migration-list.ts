@@ -103,6 +103,8 @@ import * as packagePolicies from './migrations/0100-package-policies.ts';
 import * as keptTimers from './migrations/0101-kept-timers.ts';
 import * as keptWork from './migrations/0102-kept-work.ts';
 import * as keySecret from './migrations/0103-key-secret.ts';
+import * as upgradeGrace from './migrations/0104-upgrade-grace.ts';
+import * as replicationSessions from './migrations/0105-replication-sessions.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -231,4 +233,6 @@ export const migrations: readonly Migration[] = [
   keptTimers,
   keptWork,
   keySecret,
+  upgradeGrace,
+  replicationSessions,
 ];

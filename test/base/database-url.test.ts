@@ -74,7 +74,7 @@ describe('a database URL', () => {
       'keepalives=1',
     ])
       assert.equal(parse(query).ok, true, query);
-    assert.doesNotMatch(parse('password=a&ssl-hunter2').message, /hunter2/);
+    assert.doesNotMatch(parse('password=a&ssl-hunter2=b').message, /hunter2/);
   });
 
   it('is shown without its password, and otherwise as it was written', () => {

@@ -73,7 +73,7 @@ describe('settings from their sources', () => {
         maxAsyncResponseTimeoutMs: 30_000,
         maxTasks: 100,
         requiresLockToken: false,
-        outageGraceMs: 0,
+        outageGraceMs: 30_000,
         retries: 3,
         maxRetries: 1_000,
         retryTimeoutMs: 10_000,

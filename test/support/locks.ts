@@ -9,6 +9,9 @@ import type { TestEngine } from './engine.ts';
 export const KEPT_LOCK_MS = 6_000;
 export const KEPT_LOCK = `PT${KEPT_LOCK_MS / 1_000}S`;
 
+/** A kill can lose the answer to a fetch. A test with short locks also takes this grace, or that task would stay locked for 30 s. */
+export const SHORT_GRACE = { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT2S' };
+
 const MOVE_BACK = `
 WITH tasks AS (
   UPDATE external_task

@@ -127,7 +127,7 @@ async function open({ old, copy }: Sides, isStandby: boolean, options: BeginOpti
   if (((await readOutageGrace(old))?.graceMs ?? 0) === 0)
     throw new EngineError(
       'SUTRA.SPLIT.NOT_READY',
-      "workers' locks would not outlast the pause: run the replicas with sutra.external-task.outage-grace, such as PT30S, first",
+      "workers' locks would not outlast the pause: first run the replicas with a sutra.external-task.outage-grace above zero",
     );
   const paths = JSON.stringify(await options.readPaths());
   try {

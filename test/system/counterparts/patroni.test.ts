@@ -31,9 +31,7 @@ if (isFullRun && hasPatroni) {
       await cluster.start();
       while (engines.length < 2) {
         const database = await openPgDatabase({ url: cluster.url, poolMax: 5 });
-        engines.push(
-          await TestEngine.start({ database, env: { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT30S' } }),
-        );
+        engines.push(await TestEngine.start({ database }));
       }
       await engines[0].deploy(FILES);
     });

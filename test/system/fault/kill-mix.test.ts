@@ -10,6 +10,7 @@ import { testDatabases } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { pause } from '../../support/fault-load.ts';
 import { killCount } from '../../support/kill-count.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 import { auditRows, settled } from '../../support/retry-audit.ts';
 import { RetryLoadClient } from '../../support/retry-load-client.ts';
 import { auditAnswers, auditCommands, auditNotices, MixAudit } from './mix/mix-audit.ts';
@@ -37,7 +38,12 @@ for (const target of testDatabases()) {
       { timeout: 420_000 + count * 15_000 },
       async () => {
         const store = await target.create();
-        const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S', SUTRA_INSTANCE_PACKED: 'true' };
+        const env = {
+          ...store.env,
+          ...SHORT_GRACE,
+          SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S',
+          SUTRA_INSTANCE_PACKED: 'true',
+        };
         const engine = new EngineProcess(await freePort(), env);
         const client = new RetryLoadClient(engine.url);
         const peer = new MixPeer();

@@ -14,6 +14,7 @@ import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { killCount } from '../../support/kill-count.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 import { programArguments } from '../../support/program.ts';
 
 const ORDERS_A_ROUND = 6;
@@ -52,7 +53,7 @@ for (const target of anyDatabase()) {
     { timeout: 600_000 },
     async (t) => {
       const database = await target.create();
-      const engine = new EngineProcess(await freePort(), database.env);
+      const engine = new EngineProcess(await freePort(), { ...database.env, ...SHORT_GRACE });
       const api = new TestEngine(engine, null);
       const targets = new Targets();
       const targetUrl = await targets.start();

@@ -8,6 +8,7 @@ import { testDatabases } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { pause } from '../../support/fault-load.ts';
 import { killCount } from '../../support/kill-count.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 import { auditRows, auditStories, settled } from '../../support/retry-audit.ts';
 import { RetryLoadClient } from '../../support/retry-load-client.ts';
 import { retryPackage } from '../../support/retry-load-package.ts';
@@ -26,7 +27,7 @@ for (const target of testDatabases()) {
   describe(`kill -9 while calls are retried on ${target.name}`, () => {
     it('leaves each order in a state that its journal explains', { timeout }, async () => {
       const store = await target.create();
-      const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S' };
+      const env = { ...store.env, ...SHORT_GRACE, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S' };
       const engine = new EngineProcess(await freePort(), env);
       const client = new RetryLoadClient(engine.url);
       const peer = new RetryLoadPeer();

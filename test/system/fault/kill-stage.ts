@@ -1,5 +1,6 @@
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 
 /**
  * Starts an engine as a process on a new PostgreSQL database, for a test that kills it. When the test ends, everything in
@@ -8,7 +9,7 @@ import { TestEngine } from '../../support/engine.ts';
  */
 export async function startKillStage(t, target, env = {}, command?: readonly string[]) {
   const store = await target.create();
-  const engine = new EngineProcess(await freePort(), { ...store.env, ...env }, command);
+  const engine = new EngineProcess(await freePort(), { ...store.env, ...SHORT_GRACE, ...env }, command);
   const database = await store.open();
   const clients = [];
   t.after(async () => {

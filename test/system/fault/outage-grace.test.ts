@@ -90,7 +90,7 @@ async function startReplicas(t, target, envs, files = FILES) {
 for (const target of postgresqlOnly()) {
   describe('the outage grace', { concurrency: 3, timeout: 240_000 }, () => {
     it('keeps locks and their limits for every API, also on a replica without the setting', async (t) => {
-      const { engines, outage } = await startReplicas(t, target, [{}, withGrace()]);
+      const { engines, outage } = await startReplicas(t, target, [withGrace('PT0S'), withGrace()]);
       const [engine] = engines;
       const tasks = [];
       for (const name of ['once', 'keyed', 'plain', 'plain', 'plain', 'plain'])
@@ -252,7 +252,11 @@ for (const target of postgresqlOnly()) {
     });
 
     it('is the longest that a replica asks for, and ends when none does', async (t) => {
-      const { engines, url } = await startReplicas(t, target, [{}, withGrace('PT10S'), withGrace('PT20S')]);
+      const { engines, url } = await startReplicas(t, target, [
+        withGrace('PT0S'),
+        withGrace('PT10S'),
+        withGrace('PT20S'),
+      ]);
       for (const expected of ['PT20S', 'PT10S', null]) {
         await eventually(async () => {
           const { headers } = await engines[0].post(`${TASKS}/fetch-and-lock`, {
@@ -266,12 +270,12 @@ for (const target of postgresqlOnly()) {
       }
     });
 
-    it('is not given without the setting', async (t) => {
+    it('is not given if the setting is zero', async (t) => {
       const {
         engines: [engine],
         outage,
         url,
-      } = await startReplicas(t, target, [{}]);
+      } = await startReplicas(t, target, [withGrace('PT0S')]);
       const task = await locked(engine, 'plain', KEPT_LOCK);
       await outage();
       assert.equal((await answered(() => engine.complete(task, {}))).body.code, LOCK_LOST);
@@ -341,9 +345,9 @@ for (const target of postgresqlOnly()) {
 }
 
 for (const target of testDatabases()) {
-  it(`the outage grace covers a restart of the only replica, on ${target.name}`, async (t) => {
+  it(`by default, the outage grace covers a restart of the only replica, on ${target.name}`, async (t) => {
     const database = await target.createInProcess();
-    const start = async () => TestEngine.start({ database: await database.open(), env: withGrace() });
+    const start = async () => TestEngine.start({ database: await database.open() });
     let engine = await start();
     t.after(async () => {
       await engine.stop();

@@ -7,6 +7,7 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { allEnded, audit } from '../../support/fault-audit.ts';
 import { FaultLoad, faultPackage, pause } from '../../support/fault-load.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 
 /** Passes bytes to the server, until it is cut: then it drops what is open and refuses what comes. */
 class CuttableProxy {
@@ -62,7 +63,10 @@ for (const target of postgresqlOnly()) {
         const proxy = new CuttableProxy(new URL(store.url));
         const through = new URL(store.url);
         through.port = String(await proxy.start());
-        const engine = new EngineProcess(await freePort(), { SUTRA_DATASOURCE_URL: through.href });
+        const engine = new EngineProcess(await freePort(), {
+          SUTRA_DATASOURCE_URL: through.href,
+          ...SHORT_GRACE,
+        });
         const database = await store.open();
         const load = new FaultLoad(engine.url);
         try {

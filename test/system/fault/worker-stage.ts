@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { OpenOptions, TestDatabase, TestTarget } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 import { RetryLoadClient } from '../../support/retry-load-client.ts';
 import { workerPackage } from './worker-package.ts';
 
@@ -27,7 +28,7 @@ export class WorkerStage {
     options: OpenOptions = {},
   ): Promise<WorkerStage> {
     const store = await target.create();
-    const engine = new EngineProcess(await freePort(), store.env);
+    const engine = new EngineProcess(await freePort(), { ...store.env, ...SHORT_GRACE });
     const stage = new WorkerStage(store, await store.open(options), engine);
     try {
       await engine.start();

@@ -29,6 +29,7 @@ import { nextEvent } from '../../worker/watching.ts';
 
 const ENV = { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT10M', ...keysEnv('k1') };
 const SEND = `SELECT sutra_enqueue('{"tenant": "globex", "module": "jobs", "channel": "mail", "input": 1}')`;
+const AS_REPLICA = 'SET session_replication_role = replica';
 
 if (hasServerPrograms) {
   describe('the fence of a split', { timeout: 600_000 }, () => {
@@ -54,7 +55,7 @@ if (hasServerPrograms) {
 
     before(async () => {
       old = await OwnPostgres.start();
-      const engine = await open({ env: keysEnv('k1') });
+      const engine = await open({ env: { ...ENV, SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT0S' } });
       for (const tenant of ['acme', 'globex']) await fill(engine, tenant);
       await sql(old.url(), `SELECT sutra_grant('postgres', 'job', 'globex/jobs/mail')`);
       standby = await old.startStandby();
@@ -118,6 +119,20 @@ if (hasServerPrograms) {
       test.after(abort);
       assert.equal((await sql(standby.url(), 'SELECT FROM send_queue')).length, 1);
       await assert.rejects(stale.query(SEND), { code: '40001' });
+    });
+
+    it('refuses a session in which no trigger fires, and only while it stands', async (test) => {
+      const stale = await transaction(test, AS_REPLICA);
+      await stale.query('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+      await begin();
+      test.after(abort);
+      await assert.rejects(stale.query(SEND), { code: '40001' });
+      await stale.query('ROLLBACK');
+      const cancel = `SELECT sutra_cancel_job('{"channel": "mail", "key": "k"}')`;
+      for (const call of [SEND, cancel, `SELECT sutra_revoke('postgres', 'job', 'globex/jobs/mail')`])
+        await assert.rejects(stale.query(call), { constraint: 'split_fence' });
+      await abort();
+      await stale.query(`BEGIN; ${SEND}; ROLLBACK`);
     });
 
     it('waits for the tasks of a key for both groups, and not for those of a key for one', async (test) => {
@@ -299,6 +314,7 @@ if (hasServerPrograms) {
       host = moved.url;
       await completed;
       assert.equal(runCount, 1);
+      await assert.rejects(sql(old.url(), AS_REPLICA, SEND), { code: 'SU410' });
     });
   });
 }

@@ -7,6 +7,7 @@ import { keysEnv } from '../../support/encryption.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { SHORT_GRACE } from '../../support/locks.ts';
 import { LOGIN, OwnBroker } from '../../support/own-brokers.ts';
 import { shortLifeArguments } from '../../support/program.ts';
 import { RetryLoadClient } from '../../support/retry-load-client.ts';
@@ -41,6 +42,7 @@ export class SoakStage {
       ...databaseEnv,
       ...keysEnv('k1'),
       BROKER_PASSWORD: LOGIN.password,
+      ...SHORT_GRACE,
       SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.2S',
     };
     const probed = ['--expose-gc', '--import', new URL('memory-probe.js', import.meta.url).href, SUTRA];

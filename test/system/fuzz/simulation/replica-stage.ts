@@ -70,7 +70,13 @@ export class ReplicaStage implements Stage {
     const { proxy, url } = await TcpProxy.start(store.url);
     const replicas = [];
     for (const line of [store.url, url]) {
-      const env = { ...store.env, SUTRA_DATASOURCE_URL: line, SUTRA_HTTP_MAX_HOLD: 'PT4M' };
+      // The twins have the outages. Here a slow restart would extend locks that the story expects to end.
+      const env = {
+        ...store.env,
+        SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT0S',
+        SUTRA_DATASOURCE_URL: line,
+        SUTRA_HTTP_MAX_HOLD: 'PT4M',
+      };
       replicas.push(new EngineProcess(await freePort(), env, COMMAND));
     }
     const stage = new ReplicaStage(store, proxy, replicas, seed);

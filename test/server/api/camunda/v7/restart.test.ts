@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { Client, Variables } from 'camunda-external-task-client-js';
 import { anyDatabase } from '../../../../support/database.ts';
 import { EngineProcess, freePort } from '../../../../support/engine-process.ts';
+import { SHORT_GRACE } from '../../../../support/locks.ts';
 import { deferred } from './deferred.ts';
 import { camundaModel, externalTask, inARow } from './engine-rest.ts';
 
@@ -34,7 +35,11 @@ for (const target of anyDatabase()) {
     () => {
       test('every task is completed, and the client polls again by itself', async (context) => {
         const stored = await target.create();
-        const engine = new EngineProcess(await freePort(), { ...stored.env, SUTRA_COMPAT_CAMUNDA7: 'true' });
+        const engine = new EngineProcess(await freePort(), {
+          ...stored.env,
+          ...SHORT_GRACE,
+          SUTRA_COMPAT_CAMUNDA7: 'true',
+        });
         context.after(async () => {
           await engine.kill('SIGTERM');
           await stored.drop();
