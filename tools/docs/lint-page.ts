@@ -177,7 +177,7 @@ These findings prove a wrong result, a loss or a leak, so they are errors. Lint 
 | \`ZONE_ABBREVIATED\` | \`17:00:00@BST\` is the time of Bangladesh. |
 | \`DEDUP_KEY_CONSTANT\`, \`ALIAS_CONSTANT\` | The key is \`="order.id"\`, which is the same for all orders. |
 | \`WAIT_HIDDEN_BY_START\` | Each message for a wait starts another instance. |
-| \`TRANSIENT_LOST\`, \`INPUT_MISSING\`, \`DECISION_INPUT_MISSING\`, \`QUERY_NOT_LISTED\` | A step, a called flow or a decision reads a value that is always null there. |
+| \`TRANSIENT_LOST\`, \`QUERY_NOT_LISTED\` | A step reads a value that is always null there. |
 | \`MESSAGE_ADDED_AGAIN\` | After a timeout, a loop adds the last payment to its total again. |
 | \`KEY_MISLEADING\` | A call with \`input: {}\` sends every variable, or \`excluded-users: reviewer\` lacks its \`=\`. |
 
@@ -208,7 +208,7 @@ A model runs without these entries, but hardly ever as its author meant. Lint re
 
 | what is missing | what happens | if you meant it |
 | --- | --- | --- |
-| an input of a decision | The decision reads null. | Give the input as \`null\`, or declare the variable that comes from outside. |
+| an input of a decision | The step raises an incident. | Give the input as \`null\`, or declare the variable that comes from outside. |
 | one side of a [correlation key](packages.md#correlation-keys) | No message finds the wait by that key. | |
 | the \`=\` in a setting such as \`excluded-users: reviewer\`, or in a request's query or headers | The variable's name is taken as text. | Write \`="reviewer"\`. |
 | a user task's assignee or candidates | Only operators can complete the task. | Write \`=null\` as the assignee. |

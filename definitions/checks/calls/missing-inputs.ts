@@ -1,9 +1,7 @@
 /** Compares each call of a flow that declares no `inputs` with the variables that this flow reads. */
-import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { asAdvice } from '../../advice.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { CallActivity, FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { accessesOf } from '../../model/variables/accesses.ts';
@@ -24,12 +22,14 @@ export const checkMissingInputs: LintCheck = (model) => {
     .flatMap((called) =>
       facts.callsOf(called).flatMap(([caller, call]) => {
         const types = facts.isExhausted ? null : typesOf(caller).inside(call);
-        return types === null ? [] : findingsOf(call, types);
+        return (types === null ? [] : problemsOf(call, types)).map((message) =>
+          warning('SUTRA.LINT.INPUT_MISSING', call.place, message),
+        );
       }),
     );
 };
 
-function findingsOf(call: CallActivity, types: VariableTypes): readonly Finding[] {
+function problemsOf(call: CallActivity, types: VariableTypes): readonly string[] {
   const { process } = types.graph;
   const readers = new Map<string, FlowNode>();
   for (const node of process.nodes.values()) {
@@ -46,10 +46,7 @@ function findingsOf(call: CallActivity, types: VariableTypes): readonly Finding[
     const otherwise = call.params === null ? 'set it before this step' : 'add it to the input';
     const remedy =
       instead === undefined ? otherwise : `${otherwise}, or rename the unread input ${quoteText(instead)}`;
-    const message = `${labelOf(call)} does not pass ${quoteText(name)}, so it is null where the flow ${quoteText(process.id)} reads it in ${quoteText(reader.id)}; ${remedy}`;
-    const finding = warning('SUTRA.LINT.INPUT_MISSING', call.place, message);
-    // A declared variable may be set from outside.
-    return optional.has(name) || process.variables.has(name) ? asAdvice(finding) : finding;
+    return `${labelOf(call)} does not pass ${quoteText(name)}, so it is null where the flow ${quoteText(process.id)} reads it in ${quoteText(reader.id)}; ${remedy}`;
   });
 }
 

@@ -132,7 +132,7 @@ export const lintCodes = {
     'Put the `try` of that handler into another `try`, which waits for it.',
   ),
   'SUTRA.LINT.INPUT_MISSING': mistake(
-    'A called flow reads a variable that its caller does not pass.',
+    'Advice: a called flow reads a variable that its caller does not pass.',
     'Pass the variable. If the called flow declares `inputs`, such a call is refused.',
   ),
   'SUTRA.LINT.CONDITION_MAY_BE_NULL': mistake(
@@ -176,7 +176,7 @@ export const lintCodes = {
     'Add the code. If the handler should catch all, remove the name.',
   ),
   'SUTRA.LINT.DECISION_INPUT_MISSING': mistake(
-    'A decision reads an input that neither its task nor a variable gives. It reads null, so the wrong rule or no rule matches.',
+    'Advice: a decision reads an input that neither its task nor a variable gives. Its step raises an incident, and in another engine’s model the decision reads null.',
     'Give the task that input. If the decision can do without it, give it as `null`.',
   ),
   'SUTRA.LINT.DEDUP_KEY_CONSTANT': mistake(

@@ -65,12 +65,7 @@ const provingProcessChecks: readonly ProcessCheck[] = [
   checkTransientVariables,
 ];
 
-const provingPackageChecks: readonly LintCheck[] = [
-  checkHiddenWaits,
-  checkAliases,
-  checkDecisionInputs,
-  checkMissingInputs,
-];
+const provingPackageChecks: readonly LintCheck[] = [checkHiddenWaits, checkAliases];
 
 const processChecks: readonly ProcessCheck[] = [
   ...provingProcessChecks,
@@ -96,6 +91,7 @@ const packageChecks: readonly LintCheck[] = [
   checkCalledCompensation,
   checkMessageWaits,
   checkOneSidedAliases,
+  checkDecisionInputs,
   checkLiteralRequests,
   checkUnusedChannels,
   checkUnusedBuffers,
@@ -103,6 +99,7 @@ const packageChecks: readonly LintCheck[] = [
   checkBudgets,
   checkErrorCodes,
   checkLaterResponses,
+  checkMissingInputs,
   checkLostUndoSteps,
   checkDoubtHandlers,
   checkSplitFlows,

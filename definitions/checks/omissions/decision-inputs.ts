@@ -1,7 +1,5 @@
 /** Reports an input of a decision that neither its task nor a variable gives. The decision would read null, and still answer. */
-import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { asAdvice } from '../../advice.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { ServiceTask } from '../../model/model.ts';
 import { expressionsOf, readsAndWrites, takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
@@ -10,8 +8,6 @@ import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
 import { unset } from '../types/known.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
-
-const CODE = 'SUTRA.LINT.DECISION_INPUT_MISSING';
 
 interface Names {
   /** The process's expressions read these variables. */
@@ -31,7 +27,8 @@ export const checkDecisionInputs: LintCheck = (model) => {
     const known = namesIn(typesOf(process));
     return tasks.flatMap((task) =>
       readsAndWrites(task).decisionInputs.flatMap((name) => {
-        return findingOf(name, task, typesOf(process), known) ?? [];
+        const message = problemOf(name, task, typesOf(process), known);
+        return message === null ? [] : warning('SUTRA.LINT.DECISION_INPUT_MISSING', task.place, message);
       }),
     );
   });
@@ -42,7 +39,7 @@ function hasKnownDecision({ implementation }: ServiceTask): boolean {
   return implementation.kind === 'decision' && typeof implementation.call?.binding !== 'object';
 }
 
-function findingOf(name: string, task: ServiceTask, types: VariableTypes, known: Names): Finding | null {
+function problemOf(name: string, task: ServiceTask, types: VariableTypes, known: Names): string | null {
   const { process } = types.graph;
   if (process.messageVariables?.some((each) => each === name) === true) return null;
   const variable = types.lookUp(name, types.graph.beginOf(task));
@@ -50,14 +47,12 @@ function findingOf(name: string, task: ServiceTask, types: VariableTypes, known:
   const field = known.fields.get(name);
   const example = field === undefined ? '' : `, such as ${field}`;
   const message = `The decision of ${labelOf(task)} reads ${quoteText(name)}, which it is not given and no earlier step sets, so it decides on null; give it an input ${quoteText(name)}${example}`;
-  if (variable === 'missing') return warning(CODE, task.place, message);
-  // A declared variable may be set from outside.
-  if (variable !== 'unlisted') return asAdvice(warning(CODE, task.place, message));
+  if (variable !== 'unlisted') return message;
   // A caller or an earlier step may bring any variable, so the advice needs a sign that this one is not among them.
   const isExpected = process.isForeign === true || process.variables.has(name) || known.variables.has(name);
   if (isExpected || (field === undefined && task.params.length === 0 && mayBeMerged(task, types)))
     return null;
-  return asAdvice(warning(CODE, task.place, `${message}, or declare the variable if it comes from outside`));
+  return `${message}, or declare the variable if it comes from outside`;
 }
 
 /** A person and a worker's error may bring any variable too, but a decision seldom relies on them. */

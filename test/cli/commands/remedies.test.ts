@@ -17,7 +17,7 @@ const FILES = {
     - { user-task: Ask, id: ask }
     - { set: { isLate: '=due < today()' }, id: judge }`,
   'flows/parcel.yaml': 'steps: [{ call: ship, id: ship, input: none }]',
-  'flows/order.yaml': 'steps: [{ for-each: sum, in: =sums, steps: [{ flow: check, input: { sum: =sum }, intended: INPUT_MISSING }] }]',
+  'flows/order.yaml': 'steps: [{ for-each: sum, in: =sums, steps: [{ flow: check, input: { sum: =sum } }] }]',
   'flows/check.yaml': `steps: [{ id: gate, choose: [{ when: '=sum > limit + margin', steps: [end] }] }]`,
 };
 

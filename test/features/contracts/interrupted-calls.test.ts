@@ -436,7 +436,12 @@ for (const target of testDatabases()) {
 
       it('notes a late callback that has only an alias once, while its instance is live', async () => {
         const alias = { order: { expression: '="o-1"', message: '=payload.order' } };
-        const call = pay({ compensate: undefined, alias, intended: 'ALIAS_CONSTANT', response: { channel: '$answers' } });
+        const call = pay({
+          compensate: undefined,
+          alias,
+          intended: 'ALIAS_CONSTANT',
+          response: { channel: '$answers' },
+        });
         const { run } = await interruptRequest(call, { call: '$beside' });
         const callBack = (order) => engine.post(`/answers/${run.module}`, { order });
         await callBack('o-2');

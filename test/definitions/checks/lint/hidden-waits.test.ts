@@ -20,28 +20,23 @@ const CASES = [
   ['a start on another channel', `in, ${KEY}`, `later, ${KEY}`, null],
 ];
 
-function adviceFor(files) {
-  const findings = lint({ channels, ...files });
-  assert.deepEqual(
-    findings.filter(({ severity }) => severity === 'error'),
-    [],
-  );
-  return findings.filter(({ code }) => code === 'SUTRA.LINT.WAIT_HIDDEN_BY_START');
+function errorsOf(files) {
+  return lint({ channels, ...files }).filter(({ severity }) => severity === 'error');
 }
 
 for (const [name, start, wait, expected] of CASES) {
-  it(`a wait after ${name} gets ${expected ? 'advice' : 'no advice'}`, () => {
-    const found = adviceFor({ 'flows/p.yaml': `steps: [{ start: ${start} }, { wait: ${wait} }]` });
+  it(`a wait after ${name} is ${expected ? 'refused' : 'accepted'}`, () => {
+    const found = errorsOf({ 'flows/p.yaml': `steps: [{ start: ${start} }, { wait: ${wait} }]` });
     assert.deepEqual(
-      found.map(({ isAdvice }) => isAdvice),
-      expected ? [true] : [],
+      found.map(({ code }) => code),
+      expected ? ['SUTRA.LINT.WAIT_HIDDEN_BY_START'] : [],
     );
     if (expected) assert.match(found[0].message, expected);
   });
 }
 
 it('the start of another process hides a wait too', () => {
-  const [{ message }] = adviceFor({
+  const [{ message }] = errorsOf({
     'flows/p.yaml': `steps: [{ start: in, ${KEY} }, { wait: later, ${KEY} }]`,
     'flows/q.yaml': 'steps: [{ start: later }, { call: a }]',
   });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lintCodes } from '../../../../definitions/checks/lint/codes.ts';
+import { isProof } from '../../../../definitions/model/intended.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { packageFiles } from '../../../support/packages.ts';
@@ -146,7 +147,7 @@ describe('the checks of lint', () => {
     );
     for (const { code, severity, message, place } of findings) {
       if (!code.startsWith('SUTRA.LINT.')) continue;
-      assert.equal(severity, 'warning');
+      assert.ok(severity === 'warning' || isProof({ code }), code);
       assert.ok(place.file !== undefined && place.line !== undefined && place.column !== undefined, code);
       assert.ok(
         ['channels.yaml', 'package.yaml'].includes(place.file) || place.elementId !== undefined,

@@ -9,6 +9,8 @@ import { APPROVER } from './approver-table.ts';
 import { zonedStore } from './zoned-store.ts';
 
 const START = '{ start: in, variable: order }';
+/** These findings are errors, and all others are advice. */
+const PROVEN = /^(?:DEDUP_KEY_CONSTANT|ZONE_ABBREVIATED|KEY_MISLEADING .*excluded-users)/;
 
 /** Each row has the steps before, the step that is judged, and a part of its finding, or null if it is right. */
 function judge(code, rows, files = {}) {
@@ -24,8 +26,8 @@ function judge(code, rows, files = {}) {
         ),
       );
       for (const found of [ofFlow, ofBpmn]) {
-        const seen = found.map(({ isAdvice, message, place }) => [
-          isAdvice,
+        const seen = found.map(({ isAdvice, severity, message, place }) => [
+          PROVEN.test(`${code} ${step}`) ? severity === 'error' : isAdvice,
           message.includes(advice) || message,
           place.elementId,
         ]);

@@ -1,6 +1,7 @@
 /** Each remedy that lint suggests is applied: the finding goes, and the process then does what its author meant. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { isProof } from '../../../../definitions/model/intended.ts';
 import { findingCodes } from '../../../../definitions/package/report/finding-codes.ts';
 import { readSources } from '../../../arch/source-files.ts';
 import './remedies/bpmn.ts';
@@ -36,7 +37,10 @@ const REPORTED_AS_WARNING =
 /** A code is a warning if its row says so, or if the source reports it as one. */
 function warningCodes() {
   const described = Object.entries(findingCodes)
-    .filter(([code, { meaning, remedy }]) => /\.LINT\.|warning|advice/i.test(code + meaning + remedy))
+    .filter(
+      ([code, { meaning, remedy }]) =>
+        isProof({ code }) || /\.LINT\.|warning|advice/i.test(code + meaning + remedy),
+    )
     .map(([code]) => code);
   const reported = [...readSources()]
     .filter(([path]) => path.startsWith('definitions/'))

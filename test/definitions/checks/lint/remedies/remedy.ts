@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { prepareXsd } from '../../../../../definitions/data/xsd/libxml.ts';
+import { isProof } from '../../../../../definitions/model/intended.ts';
 import { findingCodes } from '../../../../../definitions/package/report/finding-codes.ts';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
 import { inbound, Instance } from '../../../../engine/core/instance.ts';
@@ -38,7 +39,8 @@ export function remedy(advice, files, edit, isRight, { afterwards, accepted, ...
     const finding = findings.find(({ code, message }) =>
       `${message}\n${findingCodes[code].remedy}`.includes(advice),
     );
-    if (finding?.severity === 'warning') remediedCodes.add(finding.code);
+    if (finding !== undefined && (finding.severity === 'warning' || isProof(finding)))
+      remediedCodes.add(finding.code);
     assert.ok(finding, findings.map(({ message }) => message).join('\n'));
     const mended = mend(files, edit);
     const left = lintFiles(filesOf(mended), { ...options, ...afterwards });
