@@ -40,10 +40,12 @@ for (const target of testDatabases()) {
     before(async () => {
       dir = await mkdtemp(join(tmpdir(), 'sutra-packages-'));
       store = await target.createInProcess();
-      await writePackage(
-        join(dir, 'test--main--1.9.0'),
-        orderPackage({ version: '1.9.0', path: 'conflicting' }),
-      );
+      await writePackage(join(dir, 'test--main--1.9.0'), orderPackage({ version: '1.9.0' }));
+      for (const version of ['1', '2'])
+        await writePackage(
+          join(dir, `new-${version}`),
+          orderPackage({ module: 'new', path: version, version }),
+        );
       await writePackage(join(dir, 'test--main--1.10.0'), orderPackage({ version: '1.10.0' }));
       await writeFile(join(dir, 'notes.txt'), 'no package');
       await boot();
@@ -71,6 +73,10 @@ for (const target of testDatabases()) {
     it('is deployed before the engine serves, the newest version last', async () => {
       assert.deepEqual(await statesByVersion(engine), { '1.9.0': 'draining', '1.10.0': 'active' });
       await sendOrder(engine, 'at boot');
+    });
+
+    it('may have versions that conflict with each other, if the installation is new', async () => {
+      assert.equal((await statesByVersion(engine, 'new'))['2'], 'active');
     });
 
     it('refuses a harmful change until it is deployed with its code, and a restart keeps that', async () => {
