@@ -41,7 +41,7 @@ for (const target of testDatabases()) {
       dir = await mkdtemp(join(tmpdir(), 'sutra-packages-'));
       store = await target.createInProcess();
       await writePackage(join(dir, 'test--main--1.9.0'), orderPackage({ version: '1.9.0' }));
-      for (const version of ['1', '2'])
+      for (const version of ['v1', 'v2'])
         await writePackage(
           join(dir, `new-${version}`),
           orderPackage({ module: 'new', path: version, version }),
@@ -76,7 +76,7 @@ for (const target of testDatabases()) {
     });
 
     it('may have versions that conflict with each other, if the installation is new', async () => {
-      assert.equal((await statesByVersion(engine, 'new'))['2'], 'active');
+      assert.equal((await statesByVersion(engine, 'new')).v2, 'active');
     });
 
     it('refuses a harmful change until it is deployed with its code, and a restart keeps that', async () => {

@@ -133,12 +133,12 @@ for (const target of testDatabases()) {
       ];
       for (const [index, start] of rows.entries()) {
         const deploy = (inside, version) => engine.deploy(timed(`kept-${index}`, inside, version));
-        const before = await armed(await deploy(start, '1'));
-        assert.deepEqual(await armed(await deploy(start.replaceAll('"start"', '"renamed"'), '2')), before);
-        assert.notDeepEqual(await armed(await deploy(cycle('R/P2D'), '3')), before);
-        assert.deepEqual(await armed(await deploy(start, '1')), before);
+        const before = await armed(await deploy(start, 'v1'));
+        assert.deepEqual(await armed(await deploy(start.replaceAll('"start"', '"renamed"'), 'v2')), before);
+        assert.notDeepEqual(await armed(await deploy(cycle('R/P2D'), 'v3')), before);
+        assert.deepEqual(await armed(await deploy(start, 'v1')), before);
         await engine.post(`/admin/timer-starts/kept-${index}/pause`);
-        const id = await deploy(start, '4');
+        const id = await deploy(start, 'v4');
         await engine.post(`/admin/timer-starts/kept-${index}/resume`);
         assert.deepEqual(await armed(id), before);
       }
@@ -157,8 +157,8 @@ for (const target of testDatabases()) {
           await becomes(() => startedBy(engine, module), 1);
           if (isOld)
             await engine.engine.database.knex('deployment').where({ id }).update({ known_timers: null });
-          await engine.deploy(timed(module, withoutTimer(module), '2'));
-          for (const version of ['3', '4', '1.0.0', '1.0.0']) {
+          await engine.deploy(timed(module, withoutTimer(module), 'v2'));
+          for (const version of ['v3', 'v4', '1.0.0', '1.0.0']) {
             const next = await engine.deploy(timed(module, start, version));
             assert.deepEqual([await timersOf(engine, next), await startedBy(engine, module)], [[], 1]);
             if (version === '1.0.0') await engine.call('DELETE', `/admin/deployments/${next}`);
@@ -172,7 +172,7 @@ for (const target of testDatabases()) {
       await knex('start_timer').where({ deployment_id: id }).update({ begun_at: null, remaining: 1 });
       const before = await timersOf(engine, id);
       assert.deepEqual(
-        await timersOf(engine, await engine.deploy(timed('armed', cycle('R3/P1D'), '2'))),
+        await timersOf(engine, await engine.deploy(timed('armed', cycle('R3/P1D'), 'v2'))),
         before,
       );
     });
