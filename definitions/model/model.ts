@@ -588,9 +588,8 @@ export function startPointsOf(process: ProcessDefinition): readonly StartPoint[]
 
 function startPointsAt(node: StartEvent | IntermediateCatchEvent | ReceiveTask): readonly StartPoint[] {
   const { id: nodeId, place } = node;
-  if (node.kind !== 'receiveTask') {
+  if (node.kind !== 'receiveTask')
     return node.triggers.map((event, trigger) => ({ nodeId, trigger, event, place }));
-  }
   const { source, aliases } = node;
   return [{ nodeId, trigger: 0, event: { kind: 'message', source, aliases }, place }];
 }
