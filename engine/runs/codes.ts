@@ -50,7 +50,7 @@ export const runCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      "A job's channel is not a pull channel, has a name that no channel can have, is a contract whose package has retired, or is missing from a package whose defaults have an `effect`.",
+      "A job's channel is not a pull channel, has a name that no channel can have, is a contract whose package has retired, or is missing from a package whose defaults have `effect: once`.",
     remedy: 'Nothing was changed. Name another channel, declare it, or deploy or publish the contract again.',
   },
   'SUTRA.RUN.CHANNEL_ELSEWHERE': {

@@ -123,7 +123,7 @@ export class RunChannels {
   async forNewJob(address: ChannelAddress, reach: Scope): Promise<NewJobChannel> {
     const judge = (): EngineError | null =>
       this.misplacement(address, reach) ??
-      (this.#missedAt(address).includes('effect') ? lacksEffect(address) : null);
+      (this.#missedAt(address).includes('effect: once') ? lacksEffect(address) : null);
     // Another replica may have deployed a package a moment ago, in this module or in another.
     if (!this.#index().has(keyOf(address)) || judge() !== null) await this.#sync(address.channel);
     const refusal = judge();
@@ -298,7 +298,7 @@ function missedDefaults(
 }
 
 function lacksEffect(address: ChannelAddress): EngineError {
-  const why = `is not in the package ${address.tenant}/${address.module}, so the job would not get the effect of its defaults`;
+  const why = `is not in the package ${address.tenant}/${address.module}, so the job would not get the effect: once of its defaults`;
   return channelInvalid(address, `${why}; declare the channel in channels.yaml`);
 }
 

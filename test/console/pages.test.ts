@@ -290,14 +290,6 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('succeeded');
     });
 
-    it('says that a job has passed by its declared channel', async (test) => {
-      const { id } = (await admin.post('/sutra/runs', { name: 'misplaced' })).body;
-      await admin.post(`/sutra/runs/${id}/steps`, { channel: 'book-parcel', input: {}, delay: 'P1D' });
-      const { see } = await tabOf(test, ADMIN_KEY, `runs/${id}`);
-      await see('is declared in acme/shop');
-      await admin.post(`/sutra/runs/${id}/cancel`, {});
-    });
-
     it('offers no bulk retry for a charge whose outcome is unknown, and records its result', async (test) => {
       const channels =
         '  - { name: charge, transport: pull, task: { effect: once, timeout: PT1M, on-terminal: suspend } }';

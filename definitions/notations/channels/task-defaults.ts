@@ -52,11 +52,12 @@ export class TaskDefaults {
     return { ...readTask(options, context), hasOnlyDefaults: true };
   }
 
-  /** A job on a channel that no package declares has `lost-lock: spends`, and none of the other defaults. */
+  /** A job on a channel that no package declares has `lost-lock: spends`, and none of the other defaults. `effect: once` is listed with its value. */
   keysThatJobsLack(): readonly string[] {
     const options = this.#options;
     const lacking = options.get('lost-lock')?.scalar === 'spends' ? options.without('lost-lock') : options;
-    return lacking.entries.map(({ key }) => key.text);
+    const isOnce = options.get('effect')?.scalar === 'once';
+    return lacking.entries.map(({ key }) => (key.text === 'effect' && isOnce ? 'effect: once' : key.text));
   }
 
   #replacedBy(service: string): readonly string[] {
