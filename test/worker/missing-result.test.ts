@@ -15,8 +15,11 @@ const kept = (call) =>
 
 const packageOf = (version, late) => ({
   'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }`,
-  'channels.yaml': 'channels: [{ name: work, transport: pull }]',
+  'channels.yaml':
+    'channels: [{ name: work, transport: pull }, { name: once, transport: pull, task: { effect: once } }]',
   'flows/kept.yaml': kept('work'),
+  'flows/saga.yaml': 'steps: [{ call: work, output: paid, compensate: [{ id: undo, call: work }] }]',
+  'flows/single.yaml': 'steps: [{ call: once, output: paid }]',
   'flows/forgetful.yaml': kept('registered:forget'),
   'flows/empty.yaml': kept('registered:empty'),
   'flows/unkept.yaml': `steps: [{ call: work, ${INPUT}, merge: true }, { call: 'registered:forget' }]`,
@@ -39,7 +42,7 @@ for (const target of anyDatabase()) {
     async function work(test, Kind, options = {}) {
       const worker = new Kind({
         baseUrl: engine.url,
-        channels: { work: () => {} },
+        channels: { work: () => {}, once: () => {} },
         log: () => {},
         ...options,
       });
@@ -54,19 +57,24 @@ for (const target of anyDatabase()) {
       assert.match(incident.message, /the handler returned nothing, but its call has an output/);
       const [listed] = (await engine.get(`/sutra/external-tasks?instanceId=${id}`)).body.tasks;
       const task = (await engine.get(`/sutra/external-tasks/${listed.id}`)).body;
-      assert.deepEqual([task.status, task.attempts], ['TERMINAL', 1]);
-      assert.match(
-        JSON.stringify((await engine.get(`/sutra/instances/${id}/history`)).body),
-        /"outcome":"unknown"/,
-      );
+      assert.deepEqual([task.state, task.attempts], ['failed', 1]);
       assert.equal((await engine.instance(id)).variables.paid, undefined);
+    }
+
+    /** A cancellation asks a person whether to undo the work only if its outcome is unknown. */
+    async function assertUnknown(id) {
+      await assertFailed(id);
+      await engine.post(`/sutra/instances/${id}/cancel`, { compensate: true });
+      const { entries } = (await engine.get(`/sutra/instances/${id}/history`)).body;
+      assert.ok(entries.some(({ event }) => event === 'outcomeUnknown'));
     }
 
     for (const [language, Kind] of Object.entries(WORKERS))
       for (const transport of ['poll', 'stream'])
         it(`fails at once in ${language} by ${transport}, but only if its call has an output`, async (test) => {
           await work(test, Kind, { transport });
-          await assertFailed(await start('kept'));
+          await assertUnknown(await start('saga'));
+          await assertFailed(await start('single'));
           assert.deepEqual(await variablesOf('unkept'), { id: 7 });
         });
 
