@@ -51,12 +51,6 @@ export const deploymentCodes = {
     remedy:
       'Nothing was deployed. Give the changed channel a new version, and run workers for the old one until the versions that use it have retired.',
   },
-  'SUTRA.DEPLOYMENT.UNSAFE': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning: 'No longer used: a strict deployment conflicted with a running version.',
-    remedy: 'See `SUTRA.DEPLOYMENT.NOT_ACCEPTED`.',
-  },
   'SUTRA.DEPLOYMENT.NOT_ACCEPTED': {
     httpStatus: 409,
     retry: 'after-change',

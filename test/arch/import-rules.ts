@@ -174,6 +174,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/invariant-error.ts',
       'base/sha256.ts',
       'base/sized-cache.ts',
+      'base/operate/acceptable.ts',
       'base/operate/ceiling-excess.ts',
       'base/operate/positions.ts',
       'base/operate/step-names.ts',

@@ -118,6 +118,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await tab.page.getByLabel('Accept that finished work may run again').check();
       await tab.confirm('Migrate');
       assert.equal((await engine.instance(instanceId)).deploymentId, targetId);
+      for (const error of tab.errors.splice(0)) assert.match(error, /status of 409/);
     });
 
     it('says before a migration how many instances do not fit, and why', async () => {
