@@ -112,10 +112,10 @@ function timeOf(timer: TimerDefinition, nowMs: number): TimerTime {
   return time;
 }
 
-/** The expression sees no variables: there is no instance yet. */
+/** The expression sees no variables: there is no instance yet. Its `now()` takes whole milliseconds. */
 function evaluated(timer: TimerDefinition, nowMs: number): Value {
   try {
-    return timer.expression?.evaluate(() => undefined, new TurnBudget(nowMs)) ?? null;
+    return timer.expression?.evaluate(() => undefined, new TurnBudget(wholeMs(nowMs))) ?? null;
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw invalid(timer, `no value: ${reason}`, cause);
