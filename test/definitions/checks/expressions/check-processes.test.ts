@@ -165,7 +165,10 @@ describe('expressions of a process in which any variable can be made', () => {
     ['a call without q:output', call('')],
     ['a script that may give any context', script('=context merge([order])')],
     ['a script that gives a context with other entries', script('=context put({}, order.id, 1)')],
-    ['a user task', '<userTask id="#"/>'],
+    [
+      'a user task with a computed form',
+      '<userTask id="#"><extensionElements><q:userTask formKey="=string(order.id)"/></extensionElements></userTask>',
+    ],
     ['a called process', `<callActivity id="#" calledElement="p"/>`],
     [
       'a signal without q:output',
@@ -178,6 +181,11 @@ describe('expressions of a process in which any variable can be made', () => {
       const { model = '' } = decided('=anything > 5 and order.nothing > "a"', node);
       return [`by ${title}: names say nothing`, { model: signal + model }, []];
     }),
+    [
+      'but not by a user task without a form',
+      decided('=«anything > 5', '<userTask id="#"/>'),
+      [`warning ${NAME}`],
+    ],
     [
       'by a call whose error is caught: names say nothing after the error',
       decided(
