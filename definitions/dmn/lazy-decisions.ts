@@ -33,7 +33,13 @@ export class LazyDecisions {
     this.#compile = compile;
     this.#compiled = compiled;
     // The names are copied, because each may be a slice that keeps the whole text of its file in memory.
-    this.models = sources.map((source) => this.#modelOf(structuredClone(namesIn(source))));
+    this.models = sources.map((source) => {
+      const names = structuredClone(namesIn(source));
+      // If a Camunda file is valid both ways, its compiled source is the standard reading.
+      const decisions = compiled?.models.find(({ file }) => file === source.file)?.decisions ?? [];
+      const hasBoth = decisions.some(({ byCamunda }) => byCamunda !== undefined);
+      return this.#modelOf({ ...names, isOfCamunda: names.isOfCamunda || hasBoth });
+    });
   }
 
   get isLoaded(): boolean {

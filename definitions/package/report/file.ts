@@ -86,7 +86,7 @@ function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): reado
   );
   const model = models.find((each) => each.file === file.path);
   if (model === undefined || ofFile.some(({ severity }) => severity === 'error')) return ofFile;
-  return [...ofFile, ...judgeProofs(checkTables(model.source), { processes: [], tables: [model.source] })];
+  return [...ofFile, ...judgeProofs(checkTables(model.source), { processes: [], tables: [model] })];
 }
 
 /** Stands in for labels that only `package.yaml` or the folder's name has. */

@@ -8,7 +8,7 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { provingSteps } from '../../checks/lint/index.ts';
-import type { DmnModel } from '../../dmn/model.ts';
+import type { DecisionModel } from '../../dmn/decisions.ts';
 import { isIntended, isProof, markedNodeAt, markOf, processAt } from '../../model/intended.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
@@ -19,14 +19,14 @@ import { withElementNames } from './name-elements.ts';
 /** The findings are about these parts of a package, or about one file that is linted alone. */
 export interface JudgedParts {
   readonly processes: readonly ProcessDefinition[];
-  readonly tables?: readonly DmnModel[];
+  readonly tables?: readonly DecisionModel[];
   readonly isOriginalFormat?: boolean;
 }
 
 export function judgedPartsOf({ processes, decisions, isOriginalFormat }: PackageModel): JudgedParts {
   return {
     processes: [...processes.values()],
-    tables: decisions.models.map(({ source }) => source),
+    tables: decisions.models,
     isOriginalFormat: isOriginalFormat === true,
   };
 }
@@ -81,7 +81,10 @@ function standardPlace(place: Place, { processes }: JudgedParts): Place {
 function isForeignTable({ file }: Place, { tables = [], processes }: JudgedParts): boolean {
   const table = tables.find((each) => each.file === file);
   if (table === undefined) return false;
-  return table.dialect !== 'standard' || (processes.length > 0 && !processes.some(isOwn));
+  // A Camunda file that is also valid standard DMN has both readings.
+  const isOfCamunda =
+    table.source.dialect !== 'standard' || table.decisions.some(({ byCamunda }) => byCamunda !== undefined);
+  return isOfCamunda || (processes.length > 0 && !processes.some(isOwn));
 }
 
 function howToMark(process: ProcessDefinition, { code, place }: Finding): string {

@@ -15,7 +15,7 @@ export const CHAT = {
     input: none
   - user-task: approve
   - flow: helper
-    input: none
+    input: {}
 `,
   'flows/helper.yaml': 'steps:\n  - call: tool\n    input: none\n',
   'flows/once.yaml': 'steps:\n  - call: ask\n    input: none\n',
@@ -27,7 +27,7 @@ export const CHAT = {
       - call: ask
         input: none
       - flow: helper
-        input: none
+        input: {}
 `,
 };
 

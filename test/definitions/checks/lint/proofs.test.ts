@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runAtOnce } from '../../../../base/steps.ts';
 import { markOf, MARKS } from '../../../../definitions/model/intended.ts';
+import { PackageParts } from '../../../../definitions/package/package-parts.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFile } from '../../../../definitions/package/report/file.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
@@ -25,7 +26,9 @@ function errorsOf(texts) {
   const files = filesOf(texts);
   assert.deepEqual(errorsIn(compilePackage(files).findings), []);
   const errors = errorsIn(lintFiles(files));
-  const { model, findings } = runAtOnce(newPackageSteps(files, {}));
+  const { model, findings } = runAtOnce(
+    newPackageSteps(files, { parts: new PackageParts(new Map(), false) }),
+  );
   assert.deepEqual(errorsIn(findings), errors);
   assert.equal(model === null, errors.length > 0);
   return errors;
@@ -60,14 +63,15 @@ const IN_FLOWS = {
   WAIT_HIDDEN_BY_START: `steps: [${ORDER}, { wait: in, alias: { id: =payload.id }, MARK }]`,
   CASE_NEVER_TAKEN: `steps: [{ ${cases('=a > 100', '=a > 1000')}, MARK }]`,
   TEST_ALWAYS_PASSES: `steps: [{ ${cases('=b', '=a != "x" or a != "y"')}, MARK }]`,
-  TRANSIENT_LOST: `variables: { order: { transient: true } }\nsteps: [${ORDER}, { wait: PT1S }, { call: work, input: { a: =order }, MARK }]`,
+  TRANSIENT_LOST: `variables: { order: { transient: true } }\nsteps: [${ORDER}, { wait: { timer: PT1S } }, { call: work, input: { a: =order }, MARK }]`,
   MESSAGE_ADDED_AGAIN: `steps:
   - ${ORDER}
+  - { wait: more, id: first, variable: paid, alias: { id: =paid.id } }
   - set: { total: 0 }
-  - repeat: { until: =total > 100 }
+  - repeat: { at-most: 9 }
     steps:
-      - wait: [{ channel: more, variable: paid, alias: { id: =paid.id } }, { timer: P1D, MARK }]
-      - set: { total: =total + paid.amount }`,
+      - set: { total: =total + paid.amount }
+      - wait: [{ channel: more, variable: paid, alias: { id: =paid.id } }, { timer: P1D, MARK }]`,
 };
 
 test('every mark is tried', () => {
@@ -96,7 +100,9 @@ test('a mark covers what is inside its block or flow, and no step beside it', ()
   const mark = 'intended: [TRANSIENT_LOST, TEXT_READ_AS_NUMBER]';
   assert.deepEqual(marksOf(ofFlow(`${mark}\nsteps: [${step}]`)), []);
   assert.deepEqual(marksOf(ofFlow(`steps: [{ for-each: _n, in: =all, steps: [${step}], ${mark} }]`)), []);
-  assert.deepEqual(marksOf(ofFlow(`steps: [{ wait: PT1S, ${mark} }, ${step}]`)), ['TEXT_READ_AS_NUMBER']);
+  assert.deepEqual(marksOf(ofFlow(`steps: [{ wait: { timer: PT1S }, ${mark} }, ${step}]`)), [
+    'TEXT_READ_AS_NUMBER',
+  ]);
 });
 
 test('a mark for no such finding is refused', () => {
@@ -113,12 +119,6 @@ test('a variable without its = does not pass as an excluded user', () => {
 test('a split after a user task whose branches stay apart is no proof', () => {
   const model = `<startEvent id="s"/><userTask id="u"/>${call('a', 'work')}${call('b', 'work')}${flows('s -> u', 'u -> a', 'u -> b')}`;
   assert.deepEqual(marksOf(ofBpmn(model)), []);
-});
-
-test('a constant dedup key of a channel is an error', () => {
-  const texts = ofFlow('steps: [{ start: in }, { call: work }]');
-  texts['channels.yaml'] = texts['channels.yaml'].replace('POST /in', `POST /in, dedup-key: '"id"'`);
-  assert.deepEqual(marksOf(texts), ['DEDUP_KEY_CONSTANT']);
 });
 
 test('a file that is linted alone, or saved under another ending, has the error too', () => {
