@@ -57,9 +57,9 @@ test('a remedy of every warning that lint can give is applied', () => {
     expected.filter((code) => !remediedCodes.has(code)),
     [],
   );
-  // Otherwise the search for warnings misses some.
+  // Otherwise the search for warnings misses some. Lint finds conflicts with an earlier version only with --against.
   assert.deepEqual(
-    [...remediedCodes].filter((code) => !expected.includes(code)),
+    [...remediedCodes].filter((code) => !expected.includes(code) && !code.startsWith('SUTRA.CHANGE.')),
     [],
   );
 });
