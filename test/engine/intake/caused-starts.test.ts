@@ -55,7 +55,7 @@ const PAYMENT_COUNT = 3 + 2 * 3 + 2 * 4 + 2;
 const sql = async ({ engine }, text) => (await engine.database.knex.raw(text)).rows;
 
 async function makeOverdue(engine) {
-  await sql(engine, `UPDATE start_timer SET begun_at = begun_at - interval '1 day' WHERE due_at > now()`);
+  await sql(engine, `UPDATE start_timer SET begun_at = begun_at - interval '1 day'`);
   await sql(engine, `UPDATE start_timer SET due_at = '${OVERDUE_AT}' WHERE due_at > now()`);
 }
 
