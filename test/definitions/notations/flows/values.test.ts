@@ -95,7 +95,7 @@ test('a name is refused wherever the flow has it, or may be given it', () => {
   const flows = [
     `steps: [${sent}]`,
     `inputs: {}\nsteps: [{ call: price, merge: true }, ${sent}]`,
-    `inputs: {}\nsteps: [{ user-task: review }, ${sent}]`,
+    `inputs: {}\nsteps: [{ user-task: review, form-key: =string(1) }, ${sent}]`,
     `inputs: {}\nsteps: [{ call: price, output: total }, ${sent}]`,
     `inputs: {}\nvariables: { total: { shared: true } }\nsteps: [${sent}]`,
     `inputs: {}\nsteps: [{ for-each: total, in: '[1]', steps: [${sent}] }]`,

@@ -96,7 +96,7 @@ describe('variables of a run', () => {
   checks('the item, read after the loop', [lines([log('1')]), log('line')], SCOPE);
   checks(
     'fields of a user task, read after the loop',
-    [inTurn([{ 'user-task': 'ask' }]), log('approved')],
+    [inTurn([{ 'user-task': 'ask', 'form-key': '=string(1)' }]), log('approved')],
     SCOPE,
   );
   checks(
