@@ -65,7 +65,7 @@ def handle(task, context):
         raise error_of(order["value"])
     if order["action"] == "return-at-lock-end":
         work_until_lock_ends(context)
-    return order["value"]
+    return order.get("value")
 
 
 options = json.loads(sys.argv[1])

@@ -72,7 +72,7 @@ for (const target of anyDatabase()) {
     for (const [language, Kind] of Object.entries(WORKERS))
       for (const transport of ['poll', 'stream'])
         it(`fails at once in ${language} by ${transport}, but only if its call has an output`, async (test) => {
-          await work(test, Kind, { transport });
+          await work(test, Kind, { transport, concurrency: 2 });
           await assertUnknown(await start('saga'));
           await assertFailed(await start('single'));
           assert.deepEqual(await variablesOf('unkept'), { id: 7 });
