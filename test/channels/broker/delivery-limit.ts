@@ -69,7 +69,7 @@ export function deliveryLimit(stage: Stage, limit: Limit): void {
       }),
     });
     await stage.until('limited', 'up', 'inbound', engine);
-    const send = (type, id) => stage.send('limited', { id }, undefined, { 'message-type': type });
+    const send = (type, id) => stage.send('limited', { id }, `limited ${id}`, { 'message-type': type });
     await send('placed', 'runs');
     const task = await engine.fetchTask('slow');
     await send('placed', 'needs a place');
@@ -104,7 +104,7 @@ export function deliveryLimit(stage: Stage, limit: Limit): void {
     await each((replica) => stage.until('outlast', 'up', 'inbound', replica));
     // One table first, so that a replica has the message when the probes begin to fail.
     await sql(url, fullDisk('instance'));
-    await stage.send('outlast', {});
+    await stage.send('outlast', {}, 'outlast-1');
     const stateOf = async (replica) => (await replica.get('/sutra/connections')).body.connections[0].state;
     const holder = await eventually(async () => replicas[(await each(stateOf)).indexOf('paused')]);
     await sql(url, fullDisk('data_record'));

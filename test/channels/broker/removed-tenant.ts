@@ -19,7 +19,7 @@ export function removedTenant(stage: Stage): void {
 
     // The replica has not heard of the removal, so it still consumes.
     await stopTenant(database, 'test', [], { authority: null, actorName: null });
-    await stage.send('moved', { n: 1 });
+    await stage.send('moved', { n: 1 }, 'M-1');
     await stage.untilDetail('moved', /SUTRA.TENANT.REMOVED/, old);
     await stage.peer.publish('moved-in', { body: '{"n":' });
     const { operationId } = await remove(old, 'test');
