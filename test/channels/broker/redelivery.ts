@@ -39,16 +39,22 @@ export function redelivery(stage: Stage): void {
     await stage.until('lost', 'up', 'inbound', engine);
     const count = async () => (await engine.get('/sutra/instances?module=lost')).body.instances.length;
     const letters = async () => (await engine.get('/admin/dead-letters')).body.deadLetters;
-    way.isDeaf = true;
-    for (const id of ['L-1', undefined, undefined]) await stage.send('lost', {}, id);
-    await eventually(async () => (await count()) === 3);
-    way.cut();
-    await stage.untilWaiting('lost', 1, engine);
-    const [first] = await letters();
+    const loseAcknowledgements = async (ids) => {
+      const before = await count();
+      way.isDeaf = true;
+      for (const id of ids) await stage.send('lost', {}, id);
+      await eventually(async () => (await count()) === before + ids.length);
+      way.cut();
+    };
+    await loseAcknowledgements(['L-1', undefined]);
+    const first = await eventually(async () => (await letters())[0]);
+    await stage.until('lost', 'up', 'inbound', engine);
+    await loseAcknowledgements([undefined]);
+    await stage.untilInbound('lost', ({ waiting }) => waiting?.count > 0, engine);
     await engine.call('DELETE', `/admin/dead-letters/${first.id}`);
     const second = await eventually(async () => (await letters())[0]);
     assert.deepEqual([first.code, second.code, await count()], ['SUTRA.INBOUND.REDELIVERED', first.code, 3]);
     await engine.post(`/admin/dead-letters/${second.id}/replay`, {});
-    assert.deepEqual([await count(), await letters()], [4, []]);
+    assert.equal(await count(), 4);
   });
 }

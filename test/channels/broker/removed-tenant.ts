@@ -26,7 +26,7 @@ export function removedTenant(stage: Stage): void {
     // The test takes the steps itself, without the operation's rests.
     while (!(await readRemovedTenant(database, 'test')).isEmpty) await takeRemovalStep(database, operationId);
     assert.deepEqual((await old.get('/sutra/connections')).body.connections, []);
-    await stage.send('moved', { n: 2 });
+    await stage.send('moved', { n: 2 }, 'M-2');
 
     await stage.engine.deploy(files);
     await eventually(
