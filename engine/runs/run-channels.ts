@@ -90,6 +90,7 @@ export class RunChannels {
   /**
    * Returns the address that a job goes to instead of the usual one, or null if there is none (C3).
    * @param usual the address of a job whose channel nothing declares, or null if the caller's grants leave that open
+   * @throws EngineError SUTRA.DEPLOYMENT.UNREADABLE
    */
   async place(
     named: NamedChannel,
@@ -107,7 +108,11 @@ export class RunChannels {
     // Another replica may have deployed a package a moment ago. A job that will not create a channel does not wait for that.
     if (count > 1 || (count === 0 && (usual === null || !this.isMade(usual))))
       await this.#sync(named.channel);
-    const [only = null, ...more] = isAtHome() ? [] : fitting();
+    if (isAtHome()) return null;
+    const [only = null, ...more] = fitting();
+    // A package that does not compile may declare the channel.
+    if (only === null && (usual === null || !this.isMade(usual)))
+      this.#options.registry.holds.refuseUnaddressed(named.tenant, reach);
     return more.length === 0 ? only : null;
   }
 

@@ -205,6 +205,9 @@ for (const target of testDatabases())
       assert.equal((await held(engine, runningId)).code, UNREADABLE);
       assert.deepEqual(outcome(await engine.complete(task, {})), [503, UNREADABLE]);
       assert.deepEqual(outcome(await engine.post('/sutra/processes/inner/start', {})), [503, UNREADABLE]);
+      const job = { channel: 'inner-ship', input: 1 };
+      assert.deepEqual(outcome(await engine.post('/sutra/jobs', job)), [503, UNREADABLE]);
+      assert.equal((await engine.post('/sutra/jobs', { ...job, tenant: 'other' })).status, 201);
 
       await repair(engine, id, shop('inner', { flow: 'steps: [{ call: NAME-pack, input: none }]' }));
       assert.equal((await incidentsOf(engine, failedId)).length, 1);
