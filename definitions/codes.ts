@@ -276,7 +276,7 @@ export const definitionsCodes = {
     'Write a string as ="01234", and a date as =date("2030-01-08").',
   ),
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': mistake(
-    'A warning: the engine cannot tell how to escape a value of a template, because of its format or its place.',
+    'The engine cannot tell how to escape a value of a template, because of its format or its place.',
     'Name the format in the file’s name, or move the value. If it needs no escaping, write it in three braces.',
   ),
   'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED': mistake(

@@ -17,15 +17,17 @@ const MARKED_CODES = [
   'SUTRA.LINT.TEST_ALWAYS_PASSES',
   'SUTRA.PACKAGE.TEXT_READ_AS_NUMBER',
   'SUTRA.LINT.TRANSIENT_LOST',
+  'SUTRA.LINT.UNDO_LEFT_BEHIND',
   'SUTRA.LINT.WAIT_HIDDEN_BY_START',
   'SUTRA.LINT.ZONE_ABBREVIATED',
 ];
 
-/** Only decision tables have the last two. They need no mark, because a cell or a rule can be rewritten to the same effect. */
+/** Only decision tables and templates have the last three. They need no mark, because they can be rewritten to the same effect. */
 const PROOF_CODES: readonly string[] = [
   ...MARKED_CODES,
   'SUTRA.LINT.NUMBER_MISREAD',
   'SUTRA.LINT.RULE_NEVER_MATCHES',
+  'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
 ];
 
 export function isProof({ code, isAdvice }: Finding): boolean {

@@ -178,6 +178,8 @@ These findings prove a wrong result, a loss or a leak, so they are errors. Lint 
 | \`DEDUP_KEY_CONSTANT\`, \`ALIAS_CONSTANT\` | The key is \`="order.id"\`, which is the same for all orders. |
 | \`WAIT_HIDDEN_BY_START\` | Each message for a wait starts another instance. |
 | \`TRANSIENT_LOST\`, \`QUERY_NOT_LISTED\` | A step reads a value that is always null there. |
+| \`UNDO_LEFT_BEHIND\` | \`compensate: all\` does not reach the refund in a called flow that has no \`inputs\`. |
+| \`ESCAPING_UNKNOWN\` | A template writes a value into a script, or into SQL, where it can alter the text around it. |
 | \`MESSAGE_ADDED_AGAIN\` | After a timeout, a loop adds the last payment to its total again. |
 | \`KEY_MISLEADING\` | A call with \`input: {}\` sends every variable, or \`excluded-users: reviewer\` lacks its \`=\`. |
 
@@ -197,7 +199,7 @@ If you mean it, mark the step or element. The error shows the line to write:
 
 - A mark removes only the finding that it names. \`intended\` also takes a list, and \`q:intended\` can be repeated.
 - On a block, a sub-process or the process, it covers everything inside. The mark for a condition stands on its \`choose\` or gateway.
-- Decision tables and \`channels.yaml\` have no marks. Rewrite the entry, or remove the rule that never decides.
+- Decision tables, templates and \`channels.yaml\` have no marks. Rewrite the entry, or remove the rule that never decides. Write \`{{{value}}}\` for a value that needs no escaping.
 - Where lint only guesses, as that \`1.500\` means 1500, the same code is advice.
 - The files of other engines and of the original format get only warnings.
 - A package that is already stored still runs, and its unchanged files still deploy. A repair is refused only for a mistake that it adds.

@@ -1,5 +1,7 @@
 /** A caller cannot reach the undo steps of a flow that declares no `inputs`. This names those that it would leave behind. */
+import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { isActivity, type CallActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { nodesOf } from '../../model/paths.ts';
@@ -25,19 +27,18 @@ export const checkLostUndoSteps: LintCheck = (model) => {
   const facts = PackageFacts.forCheck(model);
   return [...model.processes.values()].flatMap((caller) => {
     const interruptionsOf = interruptionsIn(caller);
-    return [...caller.nodes.values()].flatMap((call) => {
-      const problem = call.kind === 'callActivity' ? problemOf(facts, caller, call, interruptionsOf) : null;
-      return problem === null ? [] : [warning('SUTRA.LINT.UNDO_LEFT_BEHIND', call.place, problem)];
-    });
+    return [...caller.nodes.values()].flatMap((call) =>
+      call.kind === 'callActivity' ? (findingOf(facts, caller, call, interruptionsOf) ?? []) : [],
+    );
   });
 };
 
-function problemOf(
+function findingOf(
   facts: PackageFacts,
   caller: ProcessDefinition,
   call: CallActivity,
   interruptionsOf: (call: CallActivity) => Interruptions,
-): string | null {
+): Finding | null {
   for (const ending of ['has finished', 'is interrupted', 'fails'] as const) {
     const lost = lostStepsOf(facts, call, ending, [], new Set());
     if (lost.length === 0) continue;
@@ -53,7 +54,10 @@ function problemOf(
     const then = isAsked
       ? 'so that compensate reaches them'
       : 'and run compensate: all after the interruption';
-    return `If ${labelOf(call)} ${ending}, nothing runs its undo steps (${listed(lost.map(({ id }) => id))}); ${remedy}, ${then}`;
+    const message = `If ${labelOf(call)} ${ending}, nothing runs its undo steps (${listed(lost.map(({ id }) => id))}); ${remedy}, ${then}`;
+    const finding = warning('SUTRA.LINT.UNDO_LEFT_BEHIND', call.place, message);
+    // A caller that never compensates may mean to keep what has been done.
+    return isAsked ? finding : asAdvice(finding);
   }
   return null;
 }

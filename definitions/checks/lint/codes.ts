@@ -116,7 +116,7 @@ export const lintCodes = {
     'Ask for compensation where the failure is handled.',
   ),
   'SUTRA.LINT.UNDO_LEFT_BEHIND': mistake(
-    'Advice: a called flow has undo steps that its caller cannot run, because the flow declares no `inputs`.',
+    'A called flow has undo steps that its caller cannot run, because the flow declares no `inputs`.',
     'Declare `inputs` in the called flow. Its steps are then undone as if they stood in the caller.',
   ),
   'SUTRA.LINT.UNDO_ON_COPY': mistake(

@@ -65,7 +65,7 @@ const provingProcessChecks: readonly ProcessCheck[] = [
   checkTransientVariables,
 ];
 
-const provingPackageChecks: readonly LintCheck[] = [checkHiddenWaits, checkAliases];
+const provingPackageChecks: readonly LintCheck[] = [checkHiddenWaits, checkAliases, checkLostUndoSteps];
 
 const processChecks: readonly ProcessCheck[] = [
   ...provingProcessChecks,
@@ -100,7 +100,6 @@ const packageChecks: readonly LintCheck[] = [
   checkErrorCodes,
   checkLaterResponses,
   checkMissingInputs,
-  checkLostUndoSteps,
   checkDoubtHandlers,
   checkSplitFlows,
   checkSchemaReferences,

@@ -53,6 +53,7 @@ const IN_BPMN = {
 const ORDER = '{ start: in, variable: order, alias: { id: =order.id } }';
 const cases = (one, other) =>
   `choose: [{ when: '${one}', steps: [end] }, { when: '${other}', steps: [end] }]`;
+const SAGA = { 'flows/saga.yaml': 'steps: [{ call: work, compensate: [{ call: work, id: undo }] }]' };
 const IN_FLOWS = {
   TEXT_READ_AS_NUMBER: 'steps: [{ call: work, input: { account: =4100-20 }, MARK }]',
   ZONE_ABBREVIATED: `steps: [{ call: work, input: { at: '=time("17:00:00@BST")' }, MARK }]`,
@@ -64,6 +65,7 @@ const IN_FLOWS = {
   CASE_NEVER_TAKEN: `steps: [{ ${cases('=a > 100', '=a > 1000')}, MARK }]`,
   TEST_ALWAYS_PASSES: `steps: [{ ${cases('=b', '=a != "x" or a != "y"')}, MARK }]`,
   TRANSIENT_LOST: `variables: { order: { transient: true } }\nsteps: [${ORDER}, { wait: { timer: PT1S } }, { call: work, input: { a: =order }, MARK }]`,
+  UNDO_LEFT_BEHIND: 'steps: [{ flow: saga, MARK }, { compensate: all }]',
   MESSAGE_ADDED_AGAIN: `steps:
   - ${ORDER}
   - { wait: more, id: first, variable: paid, alias: { id: =paid.id } }
@@ -88,7 +90,7 @@ for (const [mark, model] of Object.entries(IN_BPMN))
 
 for (const [mark, flow] of Object.entries(IN_FLOWS))
   test(`${mark} is an error until the step has the line that the error shows`, () => {
-    const withLine = (line) => ofFlow(flow.replace('MARK', line));
+    const withLine = (line) => ofFlow(flow.replace('MARK', line), SAGA);
     const other = withLine('intended: PATHS_NOT_JOINED');
     assert.deepEqual(marksOf(other), [mark]);
     const [line] = /intended: \w+/.exec(errorsOf(other)[0].message);
@@ -119,6 +121,18 @@ test('a variable without its = does not pass as an excluded user', () => {
 test('a split after a user task whose branches stay apart is no proof', () => {
   const model = `<startEvent id="s"/><userTask id="u"/>${call('a', 'work')}${call('b', 'work')}${flows('s -> u', 'u -> a', 'u -> b')}`;
   assert.deepEqual(marksOf(ofBpmn(model)), []);
+});
+
+test('a caller that never compensates may leave undo steps behind', () => {
+  const flow = 'steps: [{ try: [{ flow: saga }], on-timeout: { after: P1D, steps: [end] } }]';
+  assert.deepEqual(marksOf(ofFlow(flow, SAGA)), []);
+});
+
+test('a value that no escaping makes safe is an error, unless it has three braces', () => {
+  const flow = `steps: [${ORDER}, { render: page.html.hbs, output: page }]`;
+  const withPage = (value) => ofFlow(flow, { 'templates/page.html.hbs': `<script>f(${value})</script>` });
+  assert.deepEqual(marksOf(withPage('{{order.id}}')), ['ESCAPING_UNKNOWN']);
+  assert.deepEqual(marksOf(withPage('{{{order.id}}}')), []);
 });
 
 test('a file that is linted alone, or saved under another ending, has the error too', () => {
