@@ -1,3 +1,11 @@
+/**
+ * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
+ * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
+ *
+ * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
+ * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
+ * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
@@ -42,14 +50,6 @@ import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { handOut } from './dispatch/hand-out.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
-/**
- * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
- * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
- *
- * - A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * - A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
- * - Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
- */
 import type { CeilingUse } from './monitoring/ceiling-use.ts';
 import type { Presence } from './monitoring/presence.ts';
 import { Publishing } from './publishing.ts';
