@@ -15,7 +15,7 @@ import type { Transport } from '../engine/ports/transport.ts';
 import { createHeartbeatLoop } from '../engine/scheduler/heartbeat-loop.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
+import type { DatabasePassword } from '../engine/store/driver/login/pg-login.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
 import { readFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';

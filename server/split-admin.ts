@@ -5,7 +5,7 @@ import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import { currentUrl } from '../engine/store/driver/pg-login.ts';
+import { currentUrl } from '../engine/store/driver/login/pg-login.ts';
 import { openDatabase, type OpenDatabaseOptions } from '../engine/store/open-database.ts';
 import { abortSplit } from '../engine/store/split/abort.ts';
 import { beginSplit } from '../engine/store/split/begin.ts';

@@ -1,6 +1,6 @@
 /** The gauges of work that has an incident, keeps failing, is stopped, is skipped or is overdue. They are counted in the database. */
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
-import { timerStartsOf, withBlockers } from '../engine/deployments/timer-starts.ts';
+import { timerStartsOf, withBlockers } from '../engine/deployments/timers/timer-starts.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { countFailingDeliveries } from '../engine/store/queries/deliveries.ts';
 import { readLateness } from '../engine/store/queries/lateness.ts';

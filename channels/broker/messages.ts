@@ -2,7 +2,7 @@
 import { unescape } from 'node:querystring';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { sha256 } from '../../base/sha256.ts';
-import { deliveryMark, fileMark } from '../../engine/intake/repeated-arrivals.ts';
+import { deliveryMark, fileMark } from '../../engine/intake/queued/repeated-arrivals.ts';
 import type { InboundDelivery } from '../../engine/ports/transport.ts';
 import { eventHeadersOf, isUntypedEvent, STRUCTURED_TYPE } from '../http/cloud-events.ts';
 import { inboundHeaders } from '../http/headers.ts';

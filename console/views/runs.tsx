@@ -6,7 +6,7 @@ import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Action, DetailsButton } from '../components/action.tsx';
 import { shortId } from '../components/format.ts';
-import { Card, Facts, Notice, Page, Tabs } from '../components/layout.tsx';
+import { Card, Facts, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, FilteredTable } from '../components/table.tsx';
 import { Json, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';

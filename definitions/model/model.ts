@@ -26,7 +26,7 @@ import type {
 } from './messaging.ts';
 import type { RetrySettings } from './retry.ts';
 import type { Rules } from './rules.ts';
-import type { TimerDefinition } from './timer-definition.ts';
+import type { TimerDefinition } from './time/timer-definition.ts';
 import type { RequestSettings, TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { Signature } from './variables/signature.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
@@ -180,7 +180,7 @@ export type {
 
 // --- events ------------------------------------------------------------------------------------
 
-export type { RepeatingInterval, TimerDefinition } from './timer-definition.ts';
+export type { RepeatingInterval, TimerDefinition } from './time/timer-definition.ts';
 
 /** One event definition of an event that catches. BPMN 2.0.2 §10.5.5. */
 export type CatchDefinition =

@@ -23,7 +23,7 @@ import {
   type ProcessDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
-import type { TimerDefinition } from '../model/timer-definition.ts';
+import type { TimerDefinition } from '../model/time/timer-definition.ts';
 import type { UserTaskSetting } from '../model/user-task.ts';
 import { expressionsIn, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';

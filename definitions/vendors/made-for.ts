@@ -7,7 +7,7 @@
  * A file that was converted to Camunda 8 may keep that namespace and name no platform. Its Zeebe jobs identify it.
  */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import type { TimerDialect } from '../model/timer-definition.ts';
+import type { TimerDialect } from '../model/time/timer-definition.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { JBPM_NAMESPACE } from './jbpm/constants.ts';

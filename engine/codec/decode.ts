@@ -10,7 +10,7 @@ import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
 /** Marks a buffered message whose sender wants no reply. */
 export const UNAWAITED_HEADER = 'sutra-park-unawaited';
 
-/** Says what a consumer knows about a message that has no key from its sender (`intake/repeated-arrivals.ts`). */
+/** Says what a consumer knows about a message that has no key from its sender (`intake/queued/repeated-arrivals.ts`). */
 export const ARRIVAL_HEADER = 'sutra-park-arrival';
 
 /** A process never sees these headers, regardless of their sender. */

@@ -76,7 +76,7 @@ import { withNoticeStarts } from './notices/notice-starts.ts';
 import { Notices } from './notices/notices.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
-import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
+import { QueuedMessages, type PreparedMessage } from './queued/queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
 import { StartRequests } from './requests/start-requests.ts';
 import { requireRoute } from './require-route.ts';

@@ -13,7 +13,7 @@ import type { Position } from '../core/state/position.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
-import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
+import { isStillRunning, type TimerStart } from '../deployments/timers/timer-starts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { DeadLetterKind } from '../store/dead-letters.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';

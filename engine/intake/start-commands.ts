@@ -17,14 +17,6 @@ import {
   type ProcessAddress,
   type ProcessRequest,
 } from '../deployments/start-points.ts';
-import {
-  onlyTimerStart,
-  skipOverdue,
-  timerStartsOf,
-  type SkippedTimes,
-  type TimerStart,
-  type TimerStartFilter,
-} from '../deployments/timer-starts.ts';
 import type { GivenTime } from '../deployments/timers/given-times.ts';
 import {
   admitStartTime,
@@ -33,6 +25,14 @@ import {
   type ResumedStarts,
 } from '../deployments/timers/paused-starts.ts';
 import { variablesOfTime } from '../deployments/timers/time-variable.ts';
+import {
+  onlyTimerStart,
+  skipOverdue,
+  timerStartsOf,
+  type SkippedTimes,
+  type TimerStart,
+  type TimerStartFilter,
+} from '../deployments/timers/timer-starts.ts';
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readStartTimers } from '../store/triggers/start-timers.ts';

@@ -2,8 +2,8 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { Database } from './driver/database.ts';
+import type { LoginSources } from './driver/login/pg-login.ts';
 import { openPgDatabase } from './driver/pg-database.ts';
-import type { LoginSources } from './driver/pg-login.ts';
 import { openEmbeddedDatabase } from './embedded/database.ts';
 
 /** The value of `sutra.data-dir` that keeps the embedded database in memory. */

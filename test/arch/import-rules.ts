@@ -267,7 +267,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       ...transport,
       'channels/http',
       'definitions/data/formats',
-      'engine/intake/repeated-arrivals.ts',
+      'engine/intake/queued/repeated-arrivals.ts',
       'engine/scheduler/refusal.ts',
       'engine/store/broker-sessions.ts',
       'engine/store/broker-sources.ts',

@@ -2,8 +2,8 @@
 import { parseDuration, parseInstant } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { addMonths } from '../../feel/temporal/calendar.ts';
-import type { Period, ZonedTime } from '../timer-definition.ts';
 import { DAY_MS, instantOf, isZoneName, offsetAt } from './local-time.ts';
+import type { Period, ZonedTime } from './timer-definition.ts';
 
 const PERIOD = /^P(?=.)(?:(\d{1,9})Y)?(?:(\d{1,9})M)?(?:(\d{1,9})W)?(?:(\d{1,9})D)?(T.+)?$/;
 const UNIT_MS: Readonly<Record<string, number>> = {

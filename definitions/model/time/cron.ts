@@ -9,8 +9,8 @@
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { isKnownZone } from '../../feel/temporal/zones.ts';
-import type { TimerDialect } from '../timer-definition.ts';
 import { isZoneName, type Zone } from './local-time.ts';
+import type { TimerDialect } from './timer-definition.ts';
 
 export interface Cron {
   /** Each list is sorted and not empty. */

@@ -1,11 +1,11 @@
 /** Every notation and every kind of timer event reads its time here, from text or from the value of an expression. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
-import type { Period, TimerDialect, TimerKind, TimerTime, ZonedTime } from '../timer-definition.ts';
 import { parseComputedPeriod, parsePeriod, parseZonedTime } from './calendar-text.ts';
 import { nextCronTime } from './cron-times.ts';
 import { parseCron } from './cron.ts';
 import { DAY_MS } from './local-time.ts';
+import type { Period, TimerDialect, TimerKind, TimerTime, ZonedTime } from './timer-definition.ts';
 
 /** Error messages describe the valid times of each kind with these words. */
 export const WANTED_TIMES = {

@@ -6,6 +6,10 @@
  * follow the calendar in the zone of the start. Hours, minutes and seconds are exact.
  */
 import { RecentMemo } from '../../feel/temporal/recent-memo.ts';
+import { plusDate } from './calendar-text.ts';
+import { nextCronTime } from './cron-times.ts';
+import { parseCron, type Cron } from './cron.ts';
+import { DAY_MS, instantOf, LAST_DUE_AT_MS } from './local-time.ts';
 import type {
   CalendarCycle,
   CronCycle,
@@ -13,11 +17,7 @@ import type {
   TimerDefinition,
   TimerTime,
   ZonedTime,
-} from '../timer-definition.ts';
-import { plusDate } from './calendar-text.ts';
-import { nextCronTime } from './cron-times.ts';
-import { parseCron, type Cron } from './cron.ts';
-import { DAY_MS, instantOf, LAST_DUE_AT_MS } from './local-time.ts';
+} from './timer-definition.ts';
 
 /** A calendar cycle that has begun. It is plain data, because snapshots store it. */
 export type Schedule =

@@ -17,7 +17,7 @@ import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { rulesOf, type Rules } from '../../model/rules.ts';
-import type { TimerDialect } from '../../model/timer-definition.ts';
+import type { TimerDialect } from '../../model/time/timer-definition.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { checkGraph } from '../../notations/bpmn/check/graph.ts';
 import { isDocumentation, StructureCheck } from '../../notations/bpmn/check/structure.ts';

@@ -6,7 +6,6 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { PackageFile } from '../../data/package-file.ts';
-import { isFlowPath } from '../standard-names.ts';
 import { bpmnNamesOf, flowNamesOf, TOOL_ID, type ElementName, type ElementNames } from './element-names.ts';
 
 /** Matches quoted text, and the word before it. */
@@ -25,7 +24,8 @@ export function* withElementNames(
   for (const file of files) {
     yield;
     if (/\.bpmn(?:(?:20)?\.xml)?$/i.test(file.path)) byFile.set(file.path, yield* bpmnNamesOf(file));
-    else if (isFlowPath(file.path) || files.length === 1) byFile.set(file.path, flowNamesOf(file));
+    else if (/^flows\/.*\.ya?ml$/i.test(file.path) || files.length === 1)
+      byFile.set(file.path, flowNamesOf(file));
   }
   return findings.map((finding) => {
     if (!needsNames(finding)) return finding;

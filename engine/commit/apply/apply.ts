@@ -21,7 +21,7 @@ import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import { isHold } from '../../deployments/hold/holds.ts';
-import { stillRunning } from '../../deployments/timer-starts.ts';
+import { stillRunning } from '../../deployments/timers/timer-starts.ts';
 import { MAX_ALIAS_HOLDERS, type AliasKey } from '../../store/instances/aliases.ts';
 import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';

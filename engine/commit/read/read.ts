@@ -15,7 +15,7 @@ import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Sender } from '../../core/state/stimulus.ts';
 import { isHold, type Holds } from '../../deployments/hold/holds.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
-import { findOverlapping, timerStartsOf } from '../../deployments/timer-starts.ts';
+import { findOverlapping, timerStartsOf } from '../../deployments/timers/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages, type SharedKey } from '../../store/buffer/messages.ts';
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';

@@ -12,8 +12,8 @@
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { startScheduleOf } from '../../deployments/start-points.ts';
-import { isStillRunning } from '../../deployments/timer-starts.ts';
 import { timesAfter } from '../../deployments/timers/start-timer-times.ts';
+import { isStillRunning } from '../../deployments/timers/timer-starts.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
 import type { ArmedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
 import { isPermanentRefusal, startLetter } from '../../turns/dead-letter.ts';

@@ -2,6 +2,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
+import type { TimerDefinition, TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
 import {
   firstTimesOf,
@@ -9,7 +10,6 @@ import {
   writtenTimeOf,
   type TimerTimes,
 } from '../../../definitions/model/time/timer-times.ts';
-import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
 import { quotable } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';

@@ -8,7 +8,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { startPointsOf } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import type { TimerDefinition } from '../../../definitions/model/timer-definition.ts';
+import type { TimerDefinition } from '../../../definitions/model/time/timer-definition.ts';
 import type { StartTriggers } from '../../store/deployments.ts';
 import type { Database } from '../../store/driver/database.ts';
 import {

@@ -2,7 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { startPointsOf } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import type { TimerDefinition } from '../../../definitions/model/timer-definition.ts';
+import type { TimerDefinition } from '../../../definitions/model/time/timer-definition.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { LOCK_MODULE } from '../../store/deployments.ts';
 import type { Database } from '../../store/driver/database.ts';
@@ -23,7 +23,6 @@ import {
   type StartTimerKey,
 } from '../../store/triggers/start-timers.ts';
 import type { ProcessAddress } from '../start-points.ts';
-import type { TimerStart } from '../timer-starts.ts';
 import {
   admitTime,
   missedTimes,
@@ -34,6 +33,7 @@ import {
 } from './given-times.ts';
 import { firstTimes, startTimeAfter, timesSince } from './start-timer-times.ts';
 import { clockRiskOf } from './time-variable.ts';
+import type { TimerStart } from './timer-starts.ts';
 
 export interface ResumedStarts {
   readonly wasPaused: boolean;

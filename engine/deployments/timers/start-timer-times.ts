@@ -9,6 +9,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
+import type { TimerDefinition, TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
 import {
   firstTimesOf,
@@ -19,7 +20,6 @@ import {
   type Schedule,
   type TimerTimes,
 } from '../../../definitions/model/time/timer-times.ts';
-import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
 import { kindOf } from '../../core/data/evaluate.ts';
 import { wholeMs } from '../../store/triggers/past-times.ts';
 import type { StartTimerTimes } from '../../store/triggers/start-timers.ts';

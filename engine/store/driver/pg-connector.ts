@@ -13,12 +13,12 @@ import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
 import { asError } from '../../../base/as-error.ts';
 import type { DatabaseHost } from '../../../base/database-url.ts';
-import { requireChannelBinding } from './channel-binding.ts';
 import { codeOf, outageError } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
-import type { Login } from './pg-login.ts';
+import { requireChannelBinding } from './login/channel-binding.ts';
+import type { Login } from './login/pg-login.ts';
+import { tlsAttempts } from './login/pg-tls.ts';
 import type { PgTarget, SessionAttributes } from './pg-target.ts';
-import { tlsAttempts } from './pg-tls.ts';
 import { abandon, dispose, type PooledClient } from './pooled-client.ts';
 
 const KEEP_ALIVE_MS = 10_000;

@@ -12,12 +12,12 @@ import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Database } from './database.ts';
 import { KnexDatabase } from './knex-database.ts';
+import { currentUrl, loginReader, userReader, type LoginSources } from './login/pg-login.ts';
+import { tlsNotice } from './login/pg-tls.ts';
 import { runInOwnSession } from './own-session.ts';
 import { PgListener } from './pg-listener.ts';
-import { currentUrl, loginReader, userReader, type LoginSources } from './pg-login.ts';
 import { PgSessions, type PgTimeouts } from './pg-sessions.ts';
 import { readTarget, type PgTarget } from './pg-target.ts';
-import { tlsNotice } from './pg-tls.ts';
 
 export interface PgDatabaseOptions extends LoginSources {
   readonly poolMax: number;

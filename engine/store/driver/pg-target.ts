@@ -2,7 +2,7 @@
 import { parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import type { Login } from './pg-login.ts';
+import type { Login } from './login/pg-login.ts';
 
 const SESSION_ATTRIBUTES = [
   'any',

@@ -5,7 +5,7 @@ import {
   withBlockers,
   type BlockedStart,
   type TimerStart,
-} from '../../../engine/deployments/timer-starts.ts';
+} from '../../../engine/deployments/timers/timer-starts.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.ts';
 import { readStartPauses } from '../../../engine/store/triggers/start-pauses.ts';

@@ -6,7 +6,7 @@ import { collapsed, readBoolean } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { DecisionDirectory } from '../../../dmn/decision-directory.ts';
 import type { Rules } from '../../../model/rules.ts';
-import type { TimerDialect } from '../../../model/timer-definition.ts';
+import type { TimerDialect } from '../../../model/time/timer-definition.ts';
 import type { TemplateDirectory } from '../../templates/template-directory.ts';
 import type { StructureCheck } from '../check/structure.ts';
 import { isEventDefinition } from '../elements.ts';

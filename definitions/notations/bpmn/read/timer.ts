@@ -1,8 +1,8 @@
 /** Timers: a duration, a date or a cycle, written down or as FEEL. */
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
+import type { TimerDefinition, TimerDialect, TimerKind } from '../../../model/time/timer-definition.ts';
 import { assumesUtc, isWrittenTime, parseTimerText } from '../../../model/time/timer-text.ts';
-import type { TimerDefinition, TimerDialect, TimerKind } from '../../../model/timer-definition.ts';
 import { bpmnChildren, label, placeOf, type ReadContext } from './context.ts';
 
 const KINDS = { timeDuration: 'duration', timeDate: 'date', timeCycle: 'cycle' } as const;

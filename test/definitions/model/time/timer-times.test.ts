@@ -4,9 +4,9 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { DateTime } from 'luxon';
 import { Temporal } from '../../../../definitions/data/values/value.ts';
+import type { TimerDialect, TimerKind } from '../../../../definitions/model/time/timer-definition.ts';
 import { parseTimerText, timeOfValue, timerKindOf } from '../../../../definitions/model/time/timer-text.ts';
 import { firstTimesOf, nextTimesOf, type FirstTime } from '../../../../definitions/model/time/timer-times.ts';
-import type { TimerDialect, TimerKind } from '../../../../definitions/model/timer-definition.ts';
 
 const shown = (ms: number) => new Date(ms).toISOString().replace(/(:00)?\.000Z$/, '');
 

@@ -4,16 +4,16 @@
  * An instance that such a timer starts holds a unique alias until it ends, so no replica and no version can start a second
  * one. Instances from before the rule was deployed lack the alias. They count if nothing else can start their process.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import { startPointsOf } from '../../definitions/model/model.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { TIMER_ALIAS } from '../core/data/aliases.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { Database } from '../store/driver/database.ts';
-import { readTurnTime } from '../store/instances/inbox.ts';
-import { forgetStartTimes } from '../store/triggers/past-times.ts';
-import { readSkippedStarts } from '../store/triggers/skipped-starts.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { startPointsOf } from '../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { TIMER_ALIAS } from '../../core/data/aliases.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { readTurnTime } from '../../store/instances/inbox.ts';
+import { forgetStartTimes } from '../../store/triggers/past-times.ts';
+import { readSkippedStarts } from '../../store/triggers/skipped-starts.ts';
 import {
   deleteStartTimers,
   findTimerInstances,
@@ -21,9 +21,9 @@ import {
   moveStartTimers,
   readStartTimers,
   type TimerInstance,
-} from '../store/triggers/start-timers.ts';
-import { startScheduleOf, type ProcessAddress } from './start-points.ts';
-import { timesAfter } from './timers/start-timer-times.ts';
+} from '../../store/triggers/start-timers.ts';
+import { startScheduleOf, type ProcessAddress } from '../start-points.ts';
+import { timesAfter } from './start-timer-times.ts';
 
 export interface TimerStart extends ProcessAddress {
   readonly elementId: string;

@@ -1,6 +1,6 @@
 /** A timer event has a duration, a date or a cycle, as a literal or as an expression. BPMN 2.0.2 §10.5.5. */
-import type { Place } from '../../base/engine-error.ts';
-import type { CompiledExpression } from '../feel.ts';
+import type { Place } from '../../../base/engine-error.ts';
+import type { CompiledExpression } from '../../feel.ts';
 
 export type TimerKind = 'duration' | 'date' | 'cycle';
 

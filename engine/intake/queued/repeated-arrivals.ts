@@ -6,17 +6,17 @@
  * R2 A redelivery without a key is refused. An answer to a call is not, because the call takes only one.
  * R3 A file is refused if another claim has taken its name and content. Its own claim, as after a kill, is a duplicate.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { newId } from '../../base/new-id.ts';
-import { sha256 } from '../../base/sha256.ts';
-import { ARRIVAL_HEADER } from '../codec/decode.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { InboundDelivery } from '../ports/transport.ts';
-import { findBufferedDuplicates } from '../store/buffer/messages.ts';
-import { findInboxRows } from '../store/instances/inbox.ts';
-import { isOwnRepeat, SUBMISSION_HEADER } from '../store/instances/submissions.ts';
-import { echoesCall } from '../turns/buffer-plan.ts';
-import type { TurnRequest } from '../turns/turn.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { newId } from '../../../base/new-id.ts';
+import { sha256 } from '../../../base/sha256.ts';
+import { ARRIVAL_HEADER } from '../../codec/decode.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { InboundDelivery } from '../../ports/transport.ts';
+import { findBufferedDuplicates } from '../../store/buffer/messages.ts';
+import { findInboxRows } from '../../store/instances/inbox.ts';
+import { isOwnRepeat, SUBMISSION_HEADER } from '../../store/instances/submissions.ts';
+import { echoesCall } from '../../turns/buffer-plan.ts';
+import type { TurnRequest } from '../../turns/turn.ts';
 
 type Headers = InboundDelivery['headers'];
 

@@ -4,13 +4,13 @@
  * Q1 A message waits if a stored one has one of its keys, and a start waits if earlier starts do.
  * Q2 A channel's count is never too low for what this replica has stored. While it is zero, Q1 costs no statement.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { MemoryGate } from '../../base/memory-gate.ts';
-import { newId } from '../../base/new-id.ts';
-import type { AliasValue } from '../core/state/snapshot.ts';
-import { isHold } from '../deployments/hold/holds.ts';
-import type { DeploymentRegistry } from '../deployments/registry.ts';
-import type { ChannelRoute } from '../deployments/routing.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { MemoryGate } from '../../../base/memory-gate.ts';
+import { newId } from '../../../base/new-id.ts';
+import type { AliasValue } from '../../core/state/snapshot.ts';
+import { isHold } from '../../deployments/hold/holds.ts';
+import type { DeploymentRegistry } from '../../deployments/registry.ts';
+import type { ChannelRoute } from '../../deployments/routing.ts';
 import type {
   BufferedOutcome,
   ChannelName,
@@ -20,22 +20,28 @@ import type {
   PlaceInSequence,
   QueuedMessage,
   QueuePort,
-} from '../ports/transport.ts';
-import { Batcher } from '../relay/batcher.ts';
-import { asRefusal, errorLabel, isOutage, ROOM_CODES } from '../scheduler/refusal.ts';
-import { channelText, needsPlace, WaitingLoop, type WaitingLoopOptions } from '../scheduler/waiting-loop.ts';
+} from '../../ports/transport.ts';
+import { Batcher } from '../../relay/batcher.ts';
+import { asRefusal, errorLabel, isOutage, ROOM_CODES } from '../../scheduler/refusal.ts';
+import {
+  channelText,
+  needsPlace,
+  WaitingLoop,
+  type WaitingLoopOptions,
+} from '../../scheduler/waiting-loop.ts';
 import {
   countWaiting,
   hasWaitingKey,
   insertWaiting,
   type WaitingCount,
   type WaitingWrite,
-} from '../store/buffer/waiting.ts';
-import type { InboxKey } from '../store/instances/inbox.ts';
-import { probeDatabase } from '../store/queries/deployments.ts';
-import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
-import type { TurnRequest } from '../turns/turn.ts';
-import type { DeadLetters } from './dead-letters.ts';
+} from '../../store/buffer/waiting.ts';
+import type { InboxKey } from '../../store/instances/inbox.ts';
+import { probeDatabase } from '../../store/queries/deployments.ts';
+import { hasOrderKeys, orderKeysOf } from '../../turns/order-keys.ts';
+import type { TurnRequest } from '../../turns/turn.ts';
+import type { DeadLetters } from '../dead-letters.ts';
+import type { MessageRate } from '../tenants/message-rate.ts';
 import {
   asLetter,
   fileKeyOf,
@@ -44,7 +50,6 @@ import {
   refuseRepeatedFile,
   repeatedFile,
 } from './repeated-arrivals.ts';
-import type { MessageRate } from './tenants/message-rate.ts';
 
 /** All channels share one probe of the database for this long. */
 const PROBE_REUSE_MS = 900;

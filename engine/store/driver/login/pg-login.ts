@@ -2,11 +2,11 @@
  * Reads the database's user and password anew for each connection, so that they can rotate. PostgreSQL checks a password only at
  * the login, so open connections are replaced only for another user (`replaced-user.ts`).
  */
-import { asError } from '../../../base/as-error.ts';
-import { isSecretReference, parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
-import { EngineError } from '../../../base/engine-error.ts';
-import { within } from '../../../base/within.ts';
-import type { Log } from '../../telemetry/observe.ts';
+import { asError } from '../../../../base/as-error.ts';
+import { isSecretReference, parseDatabaseUrl, type DatabaseUrl } from '../../../../base/database-url.ts';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { within } from '../../../../base/within.ts';
+import type { Log } from '../../../telemetry/observe.ts';
 
 /** Returns the password for a new connection, or a user with a password. The engine waits for it as long as for a connection. */
 export type DatabasePassword = () => GivenLogin | Promise<GivenLogin>;

@@ -7,7 +7,7 @@
 import { readFileSync } from 'node:fs';
 import type { ConnectionOptions, SecureVersion } from 'node:tls';
 import pg from 'pg';
-import type { DatabaseHost } from '../../../base/database-url.ts';
+import type { DatabaseHost } from '../../../../base/database-url.ts';
 
 const MODES = ['disable', 'allow', 'prefer', 'require', 'no-verify', 'verify-ca', 'verify-full'] as const;
 type SslMode = (typeof MODES)[number];
