@@ -33,7 +33,8 @@ export function runServices(
 ): Pick<Services, 'runs' | 'runChannels' | 'schedules' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
   const ceilings = packageCeilings(settings);
-  const channels = new RunChannels({ database, registry, ceilings, published, log });
+  const isAuthRequired = settings.auth.mode === 'required';
+  const channels = new RunChannels({ database, registry, ceilings, isAuthRequired, published, log });
   const shared = {
     database,
     channels,

@@ -6,6 +6,8 @@
  * C2 A name that nothing declares gets a channel with the default terms, unless it was a published or frozen contract once.
  * C3 A job that leaves out its tenant or module goes to the only module within its caller's reach that declares the channel.
  * C4 A job is refused if it would run without the rules that a module within that reach gives a channel of this name.
+ * C5 Under authentication, one tenant's package takes over no jobs of another. A channel that has had jobs is not moved to another
+ *    tenant, and only the tenant `default`, which a job may have left out, is compared with other tenants.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -61,6 +63,7 @@ export interface RunChannelsOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'keep' | 'holds'>;
   readonly ceilings: TaskCeilings;
+  readonly isAuthRequired: boolean;
   readonly log: Log;
   /** Makes this replica, and soon the others, serve a channel that was just stored. */
   readonly published: () => Promise<void>;
@@ -110,9 +113,10 @@ export class RunChannels {
       await this.#sync(named.channel);
     if (isAtHome()) return null;
     const [only = null, ...more] = fitting();
+    const isInUse = usual !== null && this.isMade(usual);
     // A package that does not compile may declare the channel.
-    if (only === null && (usual === null || !this.isMade(usual)))
-      this.#options.registry.holds.refuseUnaddressed(named.tenant, reach);
+    if (only === null && !isInUse) this.#options.registry.holds.refuseUnaddressed(named.tenant, reach);
+    if (isInUse && this.#options.isAuthRequired && only?.tenant !== usual.tenant) return null;
     return more.length === 0 ? only : null;
   }
 
@@ -141,7 +145,10 @@ export class RunChannels {
   /** Returns a refusal if the channel is not declared at this address, but is in another module within `reach` (C4). */
   misplacement(address: ChannelAddress, reach: Scope): EngineError | null {
     if ((this.#index().get(keyOf(address))?.source ?? 'step') !== 'step') return null;
-    const others = this.#declaring(address.channel, reach);
+    const isApart = this.#options.isAuthRequired && address.tenant !== 'default';
+    const others = this.#declaring(address.channel, reach).filter(
+      ({ tenant }) => !isApart || tenant === address.tenant,
+    );
     return others.length === 0 ? null : declaredElsewhere(address, others);
   }
 
@@ -322,7 +329,7 @@ function declaredElsewhere(
   const more = others.length > named.length ? ` and ${others.length - named.length} more` : '';
   const message =
     `the channel ${quoteText(channel)} is declared in ${named.join(', ')}${more}, and a job in ${tenant}/${module} ` +
-    "would get none of its rules; give the job, or its run, that package's tenant and module";
+    "would get none of its rules; give the job, or its run, that package's tenant and module, or declare the channel in its own";
   return new EngineError('SUTRA.RUN.CHANNEL_ELSEWHERE', message, { attributes: { channel } });
 }
 

@@ -196,20 +196,21 @@ export class Runs {
     usual: ChannelAddress,
     request: JobRequest,
     reach: Scope,
-  ): Promise<SingleJob> {
+  ): Promise<SingleJob & { readonly previous?: KeyOutcome }> {
     const { database, channels } = this.#options;
     if (!channels.isMade(usual)) return this.enqueueSingle(place, request, reach);
     const row = singleJobRun(usual, request);
     const [earlier] = row.keys === null ? [] : await findRuns(database, [row]);
     if (earlier !== undefined) return this.enqueueSingle(usual, request, reach);
     const added = await this.enqueueSingle(place, request, reach);
-    if (request.debounce) {
-      const { key } = request.debounce;
-      await afterCommit(
-        this.change({ ...usual, key, time: null, idempotencyKey: added.id, isQueued: false }),
-      );
-    }
-    return added;
+    if (!request.debounce) return added;
+    const { key } = request.debounce;
+    const { job, outcome } = await afterCommit(
+      this.change({ ...usual, key, time: null, idempotencyKey: added.id, isQueued: false }),
+    );
+    const { previous } = await this.previousOf(request, added.id);
+    if (job === null || previous?.job !== null) return added;
+    return { ...added, previous: { job, outcome: outcome === 'CANCELLED' ? 'REPLACED' : outcome } };
   }
 
   /** A refused job must store no run, but may repeat a job that was accepted before the refusal had its cause. */

@@ -85,12 +85,22 @@ for (const target of postgresqlOnly()) {
       assert.equal(await placeOf(await clientOf().enqueue('twice', {})), 'default/default');
     });
 
+    it("is not taken over by another tenant's package", async () => {
+      const client = clientOf();
+      await client.enqueue('mail', {});
+      await declare('acme', 'x', 'mail');
+      await assert.rejects(client.enqueue('mail', {}), { code, message: /declared in acme\/x/ });
+      assert.equal(await placeOf(await client.enqueue('mail', {}, { tenant: 'south' })), 'south/default');
+      await declare('default', 'default', 'mail');
+      assert.equal(await placeOf(await client.enqueue('mail', {})), 'default/default');
+    });
+
     it('still finds the keys of jobs that were added before the channel was declared', async () => {
       const client = clientOf();
       const remind = (key) => client.enqueue('remind', {}, { delay: 'P1D', replace: { key } });
       const keyed = (input, options) => client.enqueue('remind', input, { idempotencyKey: 'K', ...options });
       const [first, cancelled, replaced] = [await keyed(1), await remind('A'), await remind('B')];
-      await declare('main', 'reminders', 'remind');
+      await declare('default', 'reminders', 'remind');
       for (const options of [{}, { tenant: 'default', module: 'default' }])
         assert.equal((await keyed(1, options)).id, first.id);
       await assert.rejects(keyed(2), { code: 'SUTRA.INBOUND.KEY_REUSED', status: 422 });
@@ -98,7 +108,11 @@ for (const target of postgresqlOnly()) {
       const replacement = await remind('B');
       assert.deepEqual(
         [(await client.getStep(replaced)).status, await placeOf(replacement)],
-        ['SKIPPED', 'main/reminders'],
+        ['SKIPPED', 'default/reminders'],
+      );
+      assert.deepEqual(
+        [replacement.previous.outcome, replacement.previous.job.id],
+        ['REPLACED', replaced.id],
       );
       assert.equal((await cancelWaitingJob(client, 'remind', 'B')).job.id, replacement.id);
     });
@@ -150,24 +164,26 @@ for (const target of postgresqlOnly()) {
       await clientOf().setSchedule('a-placed', everySecond);
       await clientOf().setSchedule('b-stored', everySecond);
       await sql(store.url, `UPDATE schedule SET terms = terms - 'named' WHERE name = 'b-stored'`);
-      await clientOf().setSchedule('c-named', { tenant: 'default', ...everySecond });
+      await clientOf().setSchedule('c-named', { module: 'default', ...everySecond });
       await (await producer('south')).setSchedule('d-unreached', everySecond);
-      await declare('main', 'later', 'later');
-      const fired = `SELECT CASE outcome WHEN 'ENQUEUED' THEN run.tenant ELSE outcome END AS place, last_due_at AS at
+      await declare('default', 'later', 'later');
+      const fired = `SELECT CASE outcome WHEN 'ENQUEUED' THEN run.tenant || '/' || run.module ELSE outcome END AS place, last_due_at AS at
         FROM schedule LEFT JOIN run ON run.id = last_run_id
         WHERE channel = 'later' AND last_due_at > '${new Date().toISOString()}' ORDER BY schedule.name`;
       await eventually(async () => (await sql(store.url, fired)).length === 4);
       const rows = await sql(store.url, fired);
       assert.deepEqual(
         rows.map(({ place }) => place),
-        ['main', 'main', code, 'south'],
+        ['default/later', 'default/later', code, 'south/default'],
       );
-      const narrower = await principalWith(engine, [{ role: 'producer', tenant: 'default' }]);
+      const narrower = await principalWith(engine, [
+        { role: 'producer', tenant: 'default', module: 'default' },
+      ]);
       for (const name of ['a-placed', 'c-named']) {
         const query = 'at=2020-01-01T00:00:00Z&acknowledgeDuplicateRisk=true';
         const { body } = await narrower.post(`/sutra/schedules/${name}/run?${query}`, {});
         assert.equal(body.code, code);
-        assert.doesNotMatch(JSON.stringify(body), /main\/later|"main"/);
+        assert.doesNotMatch(JSON.stringify(body), /default\/later|"module":"later"/);
       }
     });
   });

@@ -43,8 +43,8 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
         : runs.enqueuePlaced(address, usual, request, scope));
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
-        ...added,
         ...(await runs.previousOf(job, added.id)),
+        ...added,
         ...warningsView(warnings),
       });
     },
