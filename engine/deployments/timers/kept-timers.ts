@@ -4,6 +4,7 @@
  * K1 A timer is unchanged if its module has had a timer with the same time in the same process. The event's id does not matter.
  * K2 An unchanged timer goes on where the replaced version left it, even if it is overdue or has fired for the last time.
  * K3 While no active version has a cycle, its times are skipped as in a pause. A date or a duration that has not fired still does.
+ * K4 That does not hold for a past time that was moved, and has fired at its new time. So a rollback does not repeat it.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { startPointsOf } from '../../../definitions/model/model.ts';
@@ -43,9 +44,18 @@ export function armTimers(
     // Two events of a process may have the same time, and only one of them may have fired yet.
     const former = same.find((each) => each.isHandedOver && placeOf(each) === placeOf(place)) ?? same[0];
     const begunAtMs = former?.begunAtMs ?? nowMs;
-    const times = former === undefined ? firstTimes(timer, nowMs) : remainingTimes(timer, former, nowMs);
+    const times =
+      former === undefined ? firstTimes(timer, nowMs) : remainingTimes(timer, former, earlier, nowMs);
     if (times !== null) timers.push({ deploymentId: model.deploymentId, ...place, ...times, begunAtMs });
-    known.push({ ...place, time: timeText(timer, begunAtMs), begunAtMs, isOwn: true, pending: null });
+    const firstAtMs = firstTimes(timer, begunAtMs)?.dueAtMs ?? null;
+    known.push({
+      ...place,
+      time: timeText(timer, begunAtMs),
+      begunAtMs,
+      firstAtMs,
+      isOwn: true,
+      pending: null,
+    });
     for (const each of same) kept.add(each);
   }
   for (const each of earlier) {
@@ -57,11 +67,16 @@ export function armTimers(
 
 function remainingTimes(
   timer: TimerDefinition,
-  { pending, begunAtMs, isHandedOver }: EarlierTimer,
+  former: EarlierTimer,
+  earlier: readonly EarlierTimer[],
   nowMs: number,
 ): StartTimerTimes | null {
+  const { pending, begunAtMs, isHandedOver } = former;
   if (isHandedOver) return pending;
-  if (pending !== null && (timer.kind !== 'cycle' || pending.dueAtMs > nowMs)) return pending;
+  const hasFiredInstead = (other: EarlierTimer): boolean =>
+    placeOf(other) === placeOf(former) && other.pending === null && (other.firstAtMs ?? 0) > begunAtMs;
+  if (pending !== null && pending.dueAtMs > nowMs) return pending;
+  if (pending !== null && timer.kind !== 'cycle') return earlier.some(hasFiredInstead) ? null : pending;
   return timesSince(timer, begunAtMs, Math.floor(nowMs));
 }
 
@@ -83,7 +98,8 @@ export async function noteEarlierTimers(
       const time = timeOrNull(timer, begunAtMs);
       if (time === null) return [];
       const pending = drainedAtMs === null ? null : timesSince(timer, begunAtMs, Math.floor(drainedAtMs));
-      return { ...place, time, begunAtMs, isOwn: true, pending };
+      const firstAtMs = firstTimes(timer, begunAtMs)?.dueAtMs ?? null;
+      return { ...place, time, begunAtMs, firstAtMs, isOwn: true, pending };
     });
     await noteKnownTimers(database, id, known);
   }

@@ -9,6 +9,8 @@ export interface KnownTimer extends TimerPlace {
   /** The timer's date, duration or cycle, in a form that is equal for equal times. */
   readonly time: string;
   readonly begunAtMs: number;
+  /** The timer's first time, or null if it has none. */
+  readonly firstAtMs: number | null;
   /** The deployment that holds this entry has the timer. */
   readonly isOwn: boolean;
   /** The times that were left when the timer was last disarmed. */

@@ -79,6 +79,21 @@ for (const target of testDatabases()) {
       assert.equal((await statesByVersion(engine, 'new')).v2, 'active');
     });
 
+    it('does not go back to a refused version at a restart', async () => {
+      await writePackage(join(dir, 'late-3'), moduleOf('late', 'v3'));
+      await becomes(() => statesByVersion(engine, 'late'), { v3: 'active' });
+      await engine.stop();
+      await writePackage(join(dir, 'late-2'), moduleOf('late', 'v2'));
+      await boot();
+      assert.deepEqual(await statesByVersion(engine, 'late'), { v3: 'active' });
+      assert.ok(log.lines.some((line) => /deployment-skipped.*late-2.*late-3/.test(line)));
+      await writePackage(join(dir, 'late-4'), moduleOf('late', 'v4'));
+      await engine.stop();
+      await boot();
+      assert.equal((await statesByVersion(engine, 'late')).v4, 'active');
+      for (const version of [2, 3, 4]) await rm(join(dir, `late-${version}`), { recursive: true });
+    });
+
     it('refuses a harmful change until it is deployed with its code, and a restart keeps that', async () => {
       const moved = orderPackage({ module: 'moved', path: 'elsewhere', version: '2.0.0' });
       await writePackage(join(dir, 'moved'), moduleOf('moved'));

@@ -165,6 +165,24 @@ for (const target of testDatabases()) {
           }
         });
 
+    for (const hasFired of [true, false])
+      it(`fire once if a moved time has ${hasFired ? '' : 'not '}fired before a rollback`, async () => {
+        const module = `moved-${hasFired}`;
+        const after = (duration) => timerStart(`<timeDuration>${duration}</timeDuration>`);
+        const first = await engine.deploy(timed(module, after('PT1H')));
+        const moved = await engine.deploy(timed(module, after('PT2H'), 'v2'));
+        const passed = `jsonb_set(known_timers, '{1,pending,dueAtMs}', '1000')`;
+        const { knex } = engine.engine.database;
+        await knex('deployment')
+          .where({ id: moved })
+          .update({ known_timers: knex.raw(passed) });
+        if (hasFired) await makeDue(engine.engine.database, moved, 0);
+        await becomes(() => startedBy(engine, module), Number(hasFired));
+        await engine.deploy(timed(module, after('PT1H')));
+        await becomes(() => timersOf(engine, first), []);
+        assert.equal(await startedBy(engine, module), 1);
+      });
+
     it('keep the times that an earlier release has armed', async () => {
       const id = await engine.deploy(timed('armed', cycle('R3/P1D')));
       const { knex } = engine.engine.database;
