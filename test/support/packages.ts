@@ -60,6 +60,11 @@ export function simpleOrder(version = '1.0.0'): Record<string, string> {
   });
 }
 
-/** A user task with the form `open` takes any variables. */
-export const OPEN_FORM = { 'forms/open.json': '{"properties":{"note":{}},"additionalProperties":true}' };
+/** A user task with the form `open` takes any new variable, and replaces those that it lists. */
+export const OPEN_FORM = {
+  'forms/open.json': JSON.stringify({
+    properties: { note: {}, pin: {}, isDone: {}, requester: {} },
+    additionalProperties: true,
+  }),
+};
 export const WITH_OPEN_FORM = '<extensionElements><q:userTask form="open"/></extensionElements>';

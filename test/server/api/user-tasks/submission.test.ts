@@ -11,6 +11,8 @@ const FILES = {
   'flows/bare.yaml': flow('id: shelve'),
   'flows/keyed.yaml': flow('form-key: elsewhere'),
   'flows/formed.yaml': flow('form: shelf'),
+  'flows/loose.yaml': flow('form: loose'),
+  'forms/loose.json': JSON.stringify({ properties: { shelf: {} }, additionalProperties: true }),
   'flows/kept.yaml': flow('output: entry'),
   'forms/shelf.json': JSON.stringify({ properties: { shelf: { type: 'string' } } }),
   'bpmn/foreign.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
@@ -60,6 +62,7 @@ for (const target of anyDatabase()) {
         ['bare', {}],
         ['keyed', {}],
         ['formed', { shelf: 'A' }],
+        ['loose', { shelf: 'A', note: 'new' }],
       ])
         for (const [caller, route] of ways) {
           const task = await open(admin, processId, { amount: 20 });

@@ -189,8 +189,8 @@ async function migrate(services: Services, call: CamundaCall<RequestBody>): Prom
     kind: 'migrate',
     deploymentId: model.deploymentId,
     elements: Object.fromEntries(elements),
-    // Camunda migrates an instance wherever its elements are mapped.
-    accepted: MIGRATION_CODES,
+    // Camunda migrates an instance of its own models wherever the elements are mapped.
+    accepted: model.processes.get(processId)?.rules.isOfOtherEngine === true ? MIGRATION_CODES : [],
   } as const;
   await services.instances.by(caller.principal).run(instance.rootId, stimulus, reason);
 }
