@@ -70,15 +70,19 @@ export class Keyring {
     const keys: Keys = [writer, ...this.#keys.filter((key) => key !== writer)];
     this.#database.useCipher(new AesCipher(state.marker, keys, this.#log), () => this.#refused());
     if (missing === null) this.#keySecret = await loadKeySecret(this.#database, state.marker);
-    this.#revision = state.revision;
+    // A standby cannot create the secret, so the next call must try again.
+    if (missing !== null || this.#keySecret !== null) this.#revision = state.revision;
     this.#report(missing, writer);
   }
 
-  /** @throws SUTRA.PERSISTENCE_UNAVAILABLE if the replica has lacked an encryption key since its start */
+  /** @throws SUTRA.PERSISTENCE_UNAVAILABLE if the replica lacks an encryption key, or has started on a standby without the secret */
   keySecret(): string {
     if (this.#keySecret !== null) return this.#keySecret;
     this.#refused();
-    throw new EngineError('SUTRA.PERSISTENCE_UNAVAILABLE', 'this replica lacks an encryption key');
+    throw new EngineError(
+      'SUTRA.PERSISTENCE_UNAVAILABLE',
+      "this replica cannot read the database's secret yet",
+    );
   }
 
   /** Returns false if the state has changed and must be read again. */

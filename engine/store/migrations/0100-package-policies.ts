@@ -13,7 +13,7 @@ export const name = '0100-package-policies';
 export const change =
   "A deployment applies its services' limits, except those that an operator has changed. No limit changes before the module's next deployment.";
 export const step =
-  'If a package has other limits than `sutra service list` shows, correct the package, or deploy it again to apply them.';
+  'If a package has other limits than `sutra service list` shows, correct the package, or deploy it again to apply them. If `sutra worker ceilings` lists an excess that you need, raise that ceiling, because stored retries are cut to it.';
 
 export const sql = `
 ALTER TABLE service ADD COLUMN package_policy jsonb;
