@@ -34,7 +34,7 @@ export interface Task<Body = unknown> {
   readonly attemptDeadline?: string;
   /** Present if compensation can undo this call. The engine then takes its outcome even after it has asked the handler to stop. */
   readonly undoable?: true;
-  /** Present if the call has an `output`. The task then fails if its handler returns undefined. */
+  /** Present if the call keeps its result. The task then fails if its handler returns undefined. */
   readonly needsResult?: true;
 }
 

@@ -1,7 +1,8 @@
 /**
- * Tells a task's worker that the call has an `output`. A completion without a result would put the request there, so the SDKs
- * fail such a task instead. The model is asked at each hand-out, so the mark also follows a migration.
+ * Tells a task's worker that the call keeps its result. A completion without one would pass the request off as the result, so
+ * the SDKs fail such a task instead. The model is asked at each hand-out, so the mark also follows a migration.
  */
+import type { ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { isKeyOfCall } from '../core/keys/public-key.ts';
 import type { MarkedTask } from '../ports/task-completion.ts';
@@ -28,6 +29,13 @@ async function loadAndMark(models: Models, tasks: readonly MarkedTask[]): Promis
 
 function mark(task: MarkedTask, model: PackageModel | null): void {
   const node = model?.processes.get(task.processId)?.nodes.get(task.elementId);
-  task.needsResult =
-    node?.kind === 'serviceTask' && node.outputVariable !== null && isKeyOfCall(task.idempotencyKey);
+  task.needsResult = node?.kind === 'serviceTask' && keepsResult(node) && isKeyOfCall(task.idempotencyKey);
+}
+
+/** BPMN merges a result unasked, and a call without an input only gets its own variables back. So only a flow's `merge` with an input counts. */
+function keepsResult({ outputVariable, dropsAnswer, params, place }: ServiceTask): boolean {
+  return (
+    outputVariable !== null ||
+    (dropsAnswer !== true && params.length > 0 && /\.ya?ml$/.test(place.file ?? ''))
+  );
 }

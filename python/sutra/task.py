@@ -39,7 +39,7 @@ class Task:
     undoable: bool = False
     """Compensation can undo this call, so the engine takes its outcome even after it has asked the handler to stop."""
     needs_result: bool = False
-    """The call has an `output`, so the task fails if its handler returns None."""
+    """The call keeps its result, so the task fails if its handler returns None."""
 
 
 def read_task(wire: Mapping[str, Any]) -> Task:

@@ -22,7 +22,8 @@ const packageOf = (version, late) => ({
   'flows/single.yaml': 'steps: [{ call: once, output: paid }]',
   'flows/forgetful.yaml': kept('registered:forget'),
   'flows/empty.yaml': kept('registered:empty'),
-  'flows/unkept.yaml': `steps: [{ call: work, ${INPUT}, merge: true }, { call: 'registered:forget' }]`,
+  'flows/unkept.yaml': `steps: [{ set: { id: 7 } }, { call: work, merge: true }, { call: 'registered:forget', ${INPUT} }]`,
+  'flows/merged.yaml': `steps: [{ call: work, ${INPUT}, merge: true }]`,
   'flows/late.yaml': `steps: [{ id: pay, call: work, ${INPUT}${late} }]`,
 });
 
@@ -71,10 +72,11 @@ for (const target of anyDatabase()) {
 
     for (const [language, Kind] of Object.entries(WORKERS))
       for (const transport of ['poll', 'stream'])
-        it(`fails at once in ${language} by ${transport}, but only if its call has an output`, async (test) => {
+        it(`fails at once in ${language} by ${transport}, but only if its call keeps the result`, async (test) => {
           await work(test, Kind, { transport, concurrency: 2 });
           await assertUnknown(await start('saga'));
           await assertFailed(await start('single'));
+          await assertFailed(await start('merged'));
           assert.deepEqual(await variablesOf('unkept'), { id: 7 });
         });
 

@@ -155,7 +155,7 @@ export function afterUnusableResult(task: Task, report: Report): Report {
 }
 
 export const RESULT_MISSING =
-  'the handler returned nothing, but its call has an output; return a result (null if there is none), or remove the output';
+  'the handler returned nothing, but its call has an output or merges its result; return a result (null if there is none), or remove that key';
 
 /** Fails a task whose `output` would get the task's own body. A retry would do the work again, and return nothing again. */
 export function withNeededResult(task: Task, report: Report): Report {

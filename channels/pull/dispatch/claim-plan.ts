@@ -40,7 +40,7 @@ export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
   readonly tokenHash: Uint8Array;
   /** The task's place in its chain (`chains.ts`), or 0 if it was handed out in its turn. */
   readonly chainLength: number;
-  /** The task's call has an `output`. `handOut` sets this. */
+  /** The task's call keeps its result. `handOut` sets this. */
   needsResult: boolean;
 }
 

@@ -57,8 +57,8 @@ _RESULT_AFTER_STOP = (
     "a handler that has skipped or undone its work must raise"
 )
 _RESULT_MISSING = (
-    "the handler returned nothing, but its call has an output; "
-    'return a result (TaskResult("null", "application/json") if there is none), or remove the output'
+    "the handler returned nothing, but its call has an output or merges its result; "
+    'return a result (TaskResult("null", "application/json") if there is none), or remove that key'
 )
 _RESULT_AFTER_LOSS = (
     "its result is not reported, because the handler was told that its lock is lost and may have stopped early"

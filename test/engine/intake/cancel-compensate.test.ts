@@ -128,7 +128,7 @@ for (const target of postgresqlOnly()) {
         warnings.join(),
         /^charge in store-pay has finished without a record .* refund will not run/,
       );
-      assert.deepEqual((await api.post(path, { deploymentId })).body.warnings, warnings);
+      assert.deepEqual((await api.post(path, { deploymentId, accept })).body.warnings, warnings);
     });
 
     it('lets a worker finish the refund that it holds', async () => {

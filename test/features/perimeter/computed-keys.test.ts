@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { chain, eight, element, external, job, seven } from '../../server/api/camunda/small-models.ts';
+import { accept } from '../../support/accept.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -38,7 +39,7 @@ test('a key that is cut from a secret is hidden, also after a migration has drop
   const id = await start('own');
   await assertHidden(id);
   const deploymentId = await deploy('own', { own: `${SECRET}\nsteps: [{ call: own, id: pay }]` }, '2');
-  assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+  assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId, accept })).status, 200);
   await assertHidden(id);
 });
 

@@ -90,8 +90,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     },
     'needsResult?': {
       const: true,
-      description:
-        "The call has an `output`, which gets the task's own body if you complete it without a result.",
+      description: "The call keeps its result, and gets the task's own body if you complete it without one.",
     },
     effect: oneOf(['unknown', 'idempotent', 'once']),
     'attemptDeadline?': { ...instant, description: 'No extension of this lock passes it.' },

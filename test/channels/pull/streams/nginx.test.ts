@@ -48,7 +48,7 @@ for (const target of hasNginx ? postgresqlOnly() : []) {
     it('outlast the idle timeout while a task runs', async () => {
       const stage = await Stage.deploy(engines[0], { a: { effect: 'once' } });
       const worker = await startWorker({
-        channels: { [stage.channel('a')]: () => pause(1_500 * IDLE_SECONDS) },
+        channels: { [stage.channel('a')]: () => pause(1_500 * IDLE_SECONDS).then(() => null) },
       });
       let reconnectCount = 0;
       worker.on('registered', () => (reconnectCount += 1));
