@@ -344,7 +344,13 @@ for (const target of testDatabases()) {
       const run = await begin([
         saga({
           ...LOOP,
-          steps: [pay({ input: { item: '=item' }, compensate: [{ call: '$undo', input: { id: '=item' } }] })],
+          steps: [
+            pay({
+              output: undefined,
+              input: { item: '=item' },
+              compensate: [{ call: '$undo', input: { id: '=item' } }],
+            }),
+          ],
         }),
       ]);
       const lines = [];

@@ -17,7 +17,7 @@ import { dump, extras, fill, remove, replicas, sql, untilDone } from './tenant-d
 /** The removal writes these itself, or they change with time alone. */
 const CHANGING = [
   ...['audit_entry', 'audit_link', 'removed_task', 'removed_tenant', 'tenant_guard', 'operation'],
-  ...['replica', 'poller', 'purge_progress', 'ceiling_use', 'buffer_check', 'deployment'],
+  ...['replica', 'outage_grace', 'poller', 'purge_progress', 'ceiling_use', 'buffer_check', 'deployment'],
 ];
 const NOBODY = { authority: null, actorName: null };
 
