@@ -69,12 +69,16 @@ function editable(
   for (const name of new Set([...Object.keys(properties), ...Object.keys(submitted)])) {
     const [property, value = null] = [contextAt(properties, name), ownProperty(submitted, name)];
     const field = `${prefix}${name}`;
-    if (!isOpen && !Object.hasOwn(properties, name))
-      errors.push({ field, message: 'is no field of the form' });
-    else if (property['readOnly'] === true) {
+    const isListed = Object.hasOwn(properties, name);
+    if (!isOpen && !isListed) errors.push({ field, message: 'is no field of the form' });
+    else if (property['readOnly'] === true || (!isListed && (ownProperty(stored, name) ?? null) !== null)) {
+      // An additional property may be new, but must not replace what an earlier step has decided.
       const current = ownProperty(shown, name) ?? null;
       if (!isShownValue(value, current ?? property['default'] ?? null))
-        errors.push({ field, message: 'is read-only' });
+        errors.push({
+          field,
+          message: isListed ? 'is read-only' : 'is no field of the form, and has a value already',
+        });
       if (current !== null) checked.set(name, current);
     } else if (isContext(value) && isContext(property['properties'])) {
       const before = contextAt(stored, name);

@@ -2,7 +2,7 @@
  * Watches a folder and deploys its packages. Each sub-folder is a package, unless the folder itself is one.
  *
  * F1 A package is deployed when this replica first sees it with an unknown id, and whenever it changes afterwards. A restart, or
- * a file that is only touched, never makes an older version active again. Nor does it deploy one that was refused and overtaken.
+ * a file that is only touched, never makes an older version active again.
  * F2 Files that are being copied are left alone until two polls in a row see them unchanged.
  * F3 An invalid or unreadable package is reported once for each state of its files. The other packages are still deployed.
  * F4 A failure that the package did not cause ends the poll, so that no newer version overtakes it. Later polls retry it as long
@@ -19,13 +19,9 @@ import { EngineError } from '../../base/engine-error.ts';
 import { CONFLICT_CODES } from '../../base/operate/acceptable.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
-import { identityOfFolderName, PACKAGE_FILE, readIdentity } from '../../definitions/package/identity.ts';
+import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
 import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
-import {
-  possibleIdsOf,
-  standardFileName,
-  withStandardPaths,
-} from '../../definitions/package/standard-names.ts';
+import { possibleIdsOf, standardFileName } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import { isTenantRemoved } from '../store/driver/connection-errors.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -114,38 +110,11 @@ export class FolderWatch implements Service {
     const isNewInstallation = isFirst && !(await this.#options.hasLiveDeployments());
     const accepted = [...this.#options.accepted, ...(isNewInstallation ? CONFLICT_CODES : [])];
     // Older versions go first, so that the newest is deployed last and stays active.
-    due.sort(compareVersions);
-    const wanted = isFirst && !isNewInstallation ? await this.#withoutOvertaken(due) : due;
-    for (const name of wanted) if (!(await this.#handle(name, accepted))) return;
+    for (const name of due.sort(compareVersions)) if (!(await this.#handle(name, accepted))) return;
     const packages = [...this.#seen].flatMap(([name, { deploymentId: id }]) =>
       id === null ? [] : [[id, name] as const],
     );
     await this.#options.afterPoll?.(new Map(packages));
-  }
-
-  /** Skips each package that was never stored, if a later one of its module was. The cause of its refusal may have gone since (F1). */
-  async #withoutOvertaken(names: readonly string[]): Promise<readonly string[]> {
-    const { dir, isKnown, log } = this.#options;
-    const storedFolders = new Map<string, string>();
-    const wanted: string[] = [];
-    for (const name of names.toReversed()) {
-      // The deployment reports a folder that cannot be read.
-      const files = await readPackageFolder(join(dir, name)).catch(() => []);
-      const folderName = folderNameOf(join(dir, name));
-      const { identity } = readIdentity(withStandardPaths(files), folderName);
-      const module = identity === null ? name : `${identity.tenant}/${identity.module}`;
-      const isStored = (await Promise.all(possibleIdsOf(files, folderName).map(isKnown))).includes(true);
-      const later = storedFolders.get(module);
-      const seen = this.#seen.get(name);
-      if (isStored) storedFolders.set(module, name);
-      if (isStored || later === undefined || seen === undefined) wanted.unshift(name);
-      else {
-        seen.handled = seen.signature;
-        const message = `The later package ${later} of the same module is deployed. To go back, run \`sutra deploy\` on this folder.`;
-        log.warn('deployment-skipped', { package: name, message });
-      }
-    }
-    return wanted;
   }
 
   /** Returns false if the package is postponed (F5). */

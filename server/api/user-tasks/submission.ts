@@ -3,11 +3,10 @@
  *
  * S1 A form takes only its fields. Without a form nothing is taken, so that nobody can overwrite what an earlier step has decided.
  * S2 A task without a form takes any values if they all go into its `output`, or if it has the rules of another engine.
- * S3 A form that allows additional properties takes new names, but replaces no variable by them.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { withoutFields } from '../../../base/operate/form-fields.ts';
-import { isContext, type Context } from '../../../definitions/data/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { earlierEntriesOf, type TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
@@ -37,18 +36,7 @@ export function checked(
   const stored = withoutFields(data.stored, earlier);
   const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins });
   refuseFields(errors);
-  if (place && !takesAnyVariables(null, place)) refuseFields(replacedBy(form, variables, stored));
   return variables;
-}
-
-function replacedBy({ jsonSchema }: Form, written: Context, stored: Context): readonly FieldError[] {
-  if (jsonSchema === null) return [];
-  const { properties = null } = jsonSchema;
-  return Object.keys(written)
-    .filter(
-      (name) => Object.hasOwn(stored, name) && !(isContext(properties) && Object.hasOwn(properties, name)),
-    )
-    .map((field) => ({ field, message: 'is no field of the form, and would replace a variable' }));
 }
 
 function refuseFields(errors: readonly FieldError[]): void {

@@ -12,7 +12,10 @@ const FILES = {
   'flows/keyed.yaml': flow('form-key: elsewhere'),
   'flows/formed.yaml': flow('form: shelf'),
   'flows/loose.yaml': flow('form: loose'),
-  'forms/loose.json': JSON.stringify({ properties: { shelf: {} }, additionalProperties: true }),
+  'forms/loose.json': JSON.stringify({
+    properties: { shelf: {}, order: { properties: { note: {} }, additionalProperties: true } },
+    additionalProperties: true,
+  }),
   'flows/kept.yaml': flow('output: entry'),
   'forms/shelf.json': JSON.stringify({ properties: { shelf: { type: 'string' } } }),
   'bpmn/foreign.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
@@ -71,6 +74,14 @@ for (const target of anyDatabase()) {
           assert.ok((await caller.post(...route(task, fields))).status < 300, route.name);
           assert.deepEqual(await variablesOf(task), { amount: 20, ...fields });
         }
+    });
+
+    test('replace nothing by an additional property, at any depth, and may repeat it', async () => {
+      const task = await open(admin, 'loose', { order: { amount: 20 } });
+      const complete = (amount) => admin.post(...ROUTES.own(task, { order: { amount, box: 7 } }));
+      assert.match((await complete(9000)).body.detail, /^order\.amount is no field/);
+      assert.equal((await complete(20)).status, 200);
+      assert.deepEqual(await variablesOf(task), { order: { amount: 20, box: 7 } });
     });
 
     test('are refused with their names', async () => {
