@@ -52,6 +52,7 @@ import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown, listLiveDeployments } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { migrations } from '../engine/store/migration-list.ts';
+import { noteRefusedPackage, readOvertaken } from '../engine/store/refused-packages.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
@@ -584,6 +585,8 @@ function folderWatch(
     accepted,
     hasLiveDeployments: async () => (await listLiveDeployments(database)).length > 0,
     isKnown: (id) => isDeploymentKnown(database, id),
+    noteRefused: (tenant, module, id) => noteRefusedPackage(database, tenant, module, id),
+    isOvertaken: async (id) => (await readOvertaken(database, id)).isOvertaken,
     afterPoll: inactivePackageCheck(database, () => deployments.live(), log),
     log,
   });

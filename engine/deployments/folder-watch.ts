@@ -11,6 +11,7 @@
  * needs this replica to start.
  * F6 A package of a removed tenant is skipped until its files change, or until the next start.
  * F7 The versions that a new installation finds at its start may conflict with each other, because none has had work or senders.
+ * F8 A refused package is skipped once another version has become active, even if the cause of its refusal has gone.
  */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -19,9 +20,13 @@ import { EngineError } from '../../base/engine-error.ts';
 import { CONFLICT_CODES } from '../../base/operate/acceptable.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
-import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
+import { identityOfFolderName, PACKAGE_FILE, readIdentity } from '../../definitions/package/identity.ts';
 import { READ_BY_PEOPLE, CHANNELS_FILE } from '../../definitions/package/layout.ts';
-import { possibleIdsOf, standardFileName } from '../../definitions/package/standard-names.ts';
+import {
+  possibleIdsOf,
+  standardFileName,
+  withStandardPaths,
+} from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import { isTenantRemoved } from '../store/driver/connection-errors.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -37,6 +42,9 @@ export interface FolderWatchOptions {
   readonly hasLiveDeployments: () => Promise<boolean>;
   /** Was a deployment of this id ever stored, in whatever state? */
   readonly isKnown: (deploymentId: string) => Promise<boolean>;
+  readonly noteRefused: (tenant: string, module: string, packageId: string) => Promise<void>;
+  /** Was this package refused, and has its module's active version been replaced since? */
+  readonly isOvertaken: (packageId: string) => Promise<boolean>;
   /** Gets the name of each deployment's folder, by its id, after each poll that has left no package waiting. */
   readonly afterPoll?: (packages: ReadonlyMap<string, string>) => Promise<void>;
   readonly log: Log;
@@ -48,6 +56,8 @@ interface SeenPackage {
   handled: string | null;
   /** This deployment was last made from the package's files, or already existed when they were first seen. */
   deploymentId: string | null;
+  /** The id of the files when they were last tried or skipped. */
+  triedId: string | null;
   /** This replica has not handled the package yet, so its files may have been deployed before a restart. */
   isFirstSight: boolean;
   /** The number of consecutive failures that the package itself did not cause (F4). */
@@ -56,6 +66,9 @@ interface SeenPackage {
 
 /** A deployment that fails for an outside reason is tried this many times. The number is a guess. */
 export const MAX_TRIES = 5;
+
+const OVERTAKEN =
+  'This package was refused, and another version has been deployed since. To deploy it all the same, run `sutra deploy` on the folder.';
 
 export class FolderWatch implements Service {
   readonly #options: FolderWatchOptions;
@@ -98,6 +111,7 @@ export class FolderWatch implements Service {
         signature: '',
         handled: null,
         deploymentId: null,
+        triedId: null,
         isFirstSight: true,
         failedCount: 0,
       };
@@ -157,16 +171,31 @@ export class FolderWatch implements Service {
   }
 
   async #deploy(name: string, seen: SeenPackage, accepted: readonly string[]): Promise<void> {
-    const { dir, isKnown, deployer, log } = this.#options;
+    const { dir, isKnown, isOvertaken, noteRefused, deployer, log } = this.#options;
     const files = await readPackageFolder(join(dir, name));
     const folderName = folderNameOf(join(dir, name));
-    for (const id of possibleIdsOf(files, folderName)) {
+    const ids = possibleIdsOf(files, folderName);
+    for (const id of ids) {
       // The removal of its tenant may have deleted a package that this replica has deployed.
       if (!(id === seen.deploymentId || seen.isFirstSight) || !(await isKnown(id))) continue;
       seen.deploymentId = id;
       return;
     }
-    const { deploymentId, warnings } = await deployer.deploy(files, folderName, null, null, { accepted });
+    const [packageId = null] = ids;
+    const isUnchanged = seen.isFirstSight || packageId === seen.triedId;
+    seen.triedId = packageId;
+    if (packageId !== null && isUnchanged && (await isOvertaken(packageId))) {
+      log.warn('deployment-skipped', { package: name, message: OVERTAKEN });
+      return;
+    }
+    const { deploymentId, warnings } = await deployer
+      .deploy(files, folderName, null, null, { accepted })
+      .catch(async (error: unknown) => {
+        const { identity } = readIdentity(withStandardPaths(files), folderName);
+        if (identity !== null && packageId !== null && isCausedByPackage(error))
+          await noteRefused(identity.tenant, identity.module, packageId);
+        throw error;
+      });
     seen.deploymentId = deploymentId;
     if (warnings.length > 0)
       log.warn('deployment-warnings', { package: name, deploymentId, findings: warnings });

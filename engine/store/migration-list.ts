@@ -105,6 +105,7 @@ import * as keptWork from './migrations/0102-kept-work.ts';
 import * as keySecret from './migrations/0103-key-secret.ts';
 import * as upgradeGrace from './migrations/0104-upgrade-grace.ts';
 import * as replicationSessions from './migrations/0105-replication-sessions.ts';
+import * as refusedPackages from './migrations/0106-refused-packages.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -235,4 +236,5 @@ export const migrations: readonly Migration[] = [
   keySecret,
   upgradeGrace,
   replicationSessions,
+  refusedPackages,
 ];

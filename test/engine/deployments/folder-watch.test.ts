@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { CONFLICT_CODES } from '../../../base/operate/acceptable.ts';
 import { MAX_TRIES } from '../../../engine/deployments/folder-watch.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { testDatabases, type InProcessDatabase } from '../../support/database.ts';
@@ -28,12 +29,12 @@ for (const target of testDatabases()) {
     let database: Database;
     let engine: TestEngine;
     let log = collectingLog();
-    const boot = async (): Promise<void> => {
+    const boot = async (env = {}): Promise<void> => {
       log = collectingLog();
       database = await store.open();
       engine = await TestEngine.start({
         database,
-        env: { ...fastPolling, SUTRA_DEPLOYMENTS_DIR: dir },
+        env: { ...fastPolling, SUTRA_DEPLOYMENTS_DIR: dir, ...env },
         log,
       });
     };
@@ -79,19 +80,24 @@ for (const target of testDatabases()) {
       assert.equal((await statesByVersion(engine, 'new')).v2, 'active');
     });
 
-    it('does not go back to a refused version at a restart', async () => {
-      await writePackage(join(dir, 'late-3'), moduleOf('late', 'v3'));
-      await becomes(() => statesByVersion(engine, 'late'), { v3: 'active' });
+    it('takes a refused version with its code at a restart, unless another has overtaken it', async () => {
+      for (const module of ['waited', 'overtaken']) {
+        await engine.deploy(moduleOf(module, 'v1'));
+        const moved = orderPackage({ module, path: `${module}-moved`, version: 'v2' });
+        await writePackage(join(dir, module), moved);
+        await becomes(async () => refusals(module), 1);
+      }
+      await engine.deploy(moduleOf('overtaken', 'v3'));
       await engine.stop();
-      await writePackage(join(dir, 'late-2'), moduleOf('late', 'v2'));
-      await boot();
-      assert.deepEqual(await statesByVersion(engine, 'late'), { v3: 'active' });
-      assert.ok(log.lines.some((line) => /deployment-skipped.*late-2.*late-3/.test(line)));
-      await writePackage(join(dir, 'late-4'), moduleOf('late', 'v4'));
+      await boot({ SUTRA_DEPLOYMENTS_ACCEPT: CONFLICT_CODES.join(',') });
+      const [waited, overtaken] = await Promise.all(
+        ['waited', 'overtaken'].map((module) => statesByVersion(engine, module)),
+      );
+      assert.deepEqual([waited.v2, overtaken.v2, overtaken.v3], ['active', undefined, 'active']);
+      assert.ok(log.lines.some((line) => /deployment-skipped.*"overtaken"/.test(line)));
       await engine.stop();
+      for (const module of ['waited', 'overtaken']) await rm(join(dir, module), { recursive: true });
       await boot();
-      assert.equal((await statesByVersion(engine, 'late')).v4, 'active');
-      for (const version of [2, 3, 4]) await rm(join(dir, `late-${version}`), { recursive: true });
     });
 
     it('refuses a harmful change until it is deployed with its code, and a restart keeps that', async () => {

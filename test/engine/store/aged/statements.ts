@@ -49,7 +49,7 @@ export const READ_NOTHING_AGED = names(`
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   list_stopped_services note_skipped_start read_skipped_starts
   end_start_pause forget_start_times note_hold pause_starts read_activation read_start_pauses
-  list_unnoted_timers move_known_timers note_known_timers read_known_timers
+  list_unnoted_timers move_known_timers note_known_timers read_known_timers note_refused_package read_overtaken
   find_accounts list_accounts record_account
   count_sent_notices follow_activation lock_notice_sender
   count_revisions delete_runnable_files insert_repaired_files mark_checked_files raise_revision read_repair_target read_revision

@@ -25,7 +25,7 @@ const READABLE = {
   data_record: 'store key',
   dead_letter: 'message_key signal_name',
   deployment:
-    'searchable retention store_tables versions summary summary_release checked_files rewrites known_timers stopped_timers',
+    'searchable retention store_tables versions summary summary_release checked_files rewrites known_timers stopped_timers refused_ids',
   deployment_file: 'path content',
   runnable_file: 'path content',
   encryption: 'needed writable retired',
