@@ -5,9 +5,9 @@
  *    draining package, and one that was made for a job.
  * C2 A name that nothing declares gets a channel with the default terms, unless it was a published or frozen contract once.
  * C3 A job that leaves out its tenant or module goes to the only module within its caller's reach that declares the channel.
- * C4 A job is refused if it would run without the rules that a module within that reach gives a channel of this name.
- * C5 Under authentication, one tenant's package takes over no jobs of another. A channel that has had jobs is not moved to another
- *    tenant, and only the tenant `default`, which a job may have left out, is compared with other tenants.
+ * C4 A job is refused if it would run without the rules that a module within that reach gives a channel of this name, apart from C5.
+ * C5 Under authentication, a channel that jobs have created is not moved to another tenant, whose deployer could then read them.
+ *    Only the tenant `default`, which a job may have left out, is compared with other tenants.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -329,7 +329,7 @@ function declaredElsewhere(
   const more = others.length > named.length ? ` and ${others.length - named.length} more` : '';
   const message =
     `the channel ${quoteText(channel)} is declared in ${named.join(', ')}${more}, and a job in ${tenant}/${module} ` +
-    "would get none of its rules; give the job, or its run, that package's tenant and module, or declare the channel in its own";
+    "would get none of its rules; give the job, or its run, that package's tenant and module, or declare the channel in its own module";
   return new EngineError('SUTRA.RUN.CHANNEL_ELSEWHERE', message, { attributes: { channel } });
 }
 

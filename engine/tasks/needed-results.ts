@@ -32,7 +32,7 @@ function mark(task: MarkedTask, model: PackageModel | null): void {
   task.needsResult = node?.kind === 'serviceTask' && keepsResult(node) && isKeyOfCall(task.idempotencyKey);
 }
 
-/** BPMN merges a result unasked, and a call without an input only gets its own variables back. So only a flow's `merge` with an input counts. */
+/** BPMN merges a result unasked, and the echo of a call without an input brings no new value. So only a flow's `merge` with an input counts. */
 function keepsResult({ outputVariable, dropsAnswer, params, place }: ServiceTask): boolean {
   return (
     outputVariable !== null ||

@@ -299,10 +299,10 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.next("lock-lost").error.why, "cancelled")
 
     def test_finds_a_declared_channel_by_the_module_of_the_client(self):
-        with self.assertLogs("sutra") as logs:
-            misplaced = self.client.enqueue("once@1", 1, delay="P1D")
-        self.assertIn("is declared in acme/shop", logs.output[0])
-        self.assertEqual(self.client.cancel_job(misplaced)["status"], "CANCELLED")
+        placed = self.client.enqueue("once@1", 1, delay="P1D")
+        self.assertEqual(self.client.cancel_job(placed)["policy"]["effect"], "once")
+        with self.assertRaisesRegex(sutra.CallError, "is declared in acme/shop"):
+            self.client.enqueue("once@1", 1, module="other")
         shop = sutra.Client(URL, auth=KEY, tenant="acme", module="shop")
         self.addCleanup(shop.close)
         self.assertEqual(shop.cancel_job(shop.enqueue("once@1", 1, delay="P1D"))["policy"]["effect"], "once")

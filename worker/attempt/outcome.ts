@@ -157,7 +157,7 @@ export function afterUnusableResult(task: Task, report: Report): Report {
 export const RESULT_MISSING =
   'the handler returned nothing, but its call has an output or merges its result; return a result (null if there is none), or remove that key';
 
-/** Fails a task whose `output` would get the task's own body. A retry would do the work again, and return nothing again. */
+/** Fails a task whose own body would pass for its result. A retry would do the work again, and return nothing again. */
 export function withNeededResult(task: Task, report: Report): Report {
   const { call, fields } = report;
   if (task.needsResult !== true || call !== 'complete' || 'result' in fields || 'resultBase64' in fields)

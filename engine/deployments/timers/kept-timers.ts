@@ -4,7 +4,7 @@
  * K1 A timer is unchanged if its module has had a timer with the same time in the same process. The event's id does not matter.
  * K2 An unchanged timer goes on where the replaced version left it, even if it is overdue or has fired for the last time.
  * K3 While no active version has a cycle, its times are skipped as in a pause. A date or a duration that has not fired still does.
- * K4 That does not hold for a past time that was moved, and has fired at its new time. So a rollback does not repeat it.
+ * K4 A past date or duration does not fire if it was moved, and has fired at its new time.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { startPointsOf } from '../../../definitions/model/model.ts';

@@ -402,7 +402,7 @@ class Run:
         return None
 
     def _with_needed_result(self, report: Report) -> Report:
-        """Fails a task whose `output` would get the task's own body. A retry would only do the work again."""
+        """Fails a task whose own body would pass for its result. A retry would only do the work again."""
         if not self.task.needs_result or report.call != "complete" or _has_result(report):
             return report
         # A handler that has seen its call interrupted has a reason of its own to return nothing.
