@@ -150,9 +150,10 @@ export class TestEngine {
 
   /** `files` by path. Answers the deployment's id. Any conflict with a running version is accepted. */
   async deploy(files: Readonly<Record<string, string>>): Promise<string> {
-    const answer = await this.post(DEPLOY_ANYWAY, {
-      files: Object.entries(files).map(([path, text]) => ({ path, text })),
-    });
+    const upload = { files: Object.entries(files).map(([path, text]) => ({ path, text })) };
+    // An earlier release knows no `accept`.
+    let answer = await this.post('/admin/deployments', upload);
+    if (answer.body.code === 'SUTRA.DEPLOYMENT.NOT_ACCEPTED') answer = await this.post(DEPLOY_ANYWAY, upload);
     assert.ok(answer.status === 200 || answer.status === 201, JSON.stringify(answer.body, null, 1));
     return answer.body.deploymentId;
   }

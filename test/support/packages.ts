@@ -63,7 +63,7 @@ export function simpleOrder(version = '1.0.0'): Record<string, string> {
 /** A user task with the form `open` takes any new variable, and replaces those that it lists. */
 export const OPEN_FORM = {
   'forms/open.json': JSON.stringify({
-    properties: { note: {}, pin: {}, isDone: {}, requester: {} },
+    properties: { note: {}, pin: {}, isDone: {}, requester: {}, card: {}, order: {} },
     additionalProperties: true,
   }),
 };

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type TimelineAnswer } from '../../support/engine.ts';
-import { call, flows, packageFiles, start } from '../../support/packages.ts';
+import { call, flows, OPEN_FORM, packageFiles, start, WITH_OPEN_FORM } from '../../support/packages.ts';
 
 const audit = (payload: boolean): string => `<q:audit payload="${payload}"/>`;
 const variables = (names: string): string =>
@@ -17,7 +17,7 @@ const channels = `  - { name: orders, transport: http, bind: "POST /channels/ord
   - { name: out, transport: pull, direction: outbound }`;
 
 const path = flows('start -> work-it', 'work-it -> ask', 'ask -> tell', 'tell -> end');
-const steps = `${call('work-it', 'work')}<userTask id="ask"/><sendTask id="tell">${extensions('<q:send channel="out"/>')}</sendTask><endEvent id="end"/>`;
+const steps = `${call('work-it', 'work')}<userTask id="ask">${WITH_OPEN_FORM}</userTask><sendTask id="tell">${extensions('<q:send channel="out"/>')}</sendTask><endEvent id="end"/>`;
 
 function processes(): Record<string, string> {
   const card = extensions(audit(true) + variables('card'));
@@ -51,7 +51,7 @@ for (const target of testDatabases()) {
     let engine: TestEngine;
     before(async () => {
       engine = await TestEngine.start({ database: await target.open() });
-      await engine.deploy(packageFiles({ channels, processes: processes() }));
+      await engine.deploy(packageFiles({ channels, files: OPEN_FORM, processes: processes() }));
     });
     after(() => engine.stop());
 

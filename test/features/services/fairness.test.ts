@@ -98,7 +98,7 @@ for (const target of testDatabases()) {
       const fair = { fair: { 'fairness-key': 'payload.order.customer' } };
       const it = await stage(engine, 'fair', fair, { fair: { 'max-concurrent': 1 } });
       await it.park(4, 'fair', { customer: 'big' });
-      await engine.deploy(servicePackage('fair', fair, {}, '2.0.0'));
+      await engine.deploy(servicePackage('fair', fair, { fair: { 'max-concurrent': 1 } }, '2.0.0'));
       await it.park(1, 'fair', { customer: 7 });
       const customers = [];
       for (let count = 0; count < 2; count += 1) {

@@ -138,7 +138,7 @@ for (const target of anyDatabase()) {
       await stage.start(order);
       const plain = await scene.stream(scene.a, { channels: [channel] });
       const reply = await plain.ask({ type: 'fetch' }, { channels: [channel] });
-      assert.deepEqual(Object.keys(reply), ['type', 'id', 'status', 'body']);
+      assert.deepEqual(Object.keys(reply), ['type', 'id', 'status', 'outageGrace', 'body']);
       assert.deepEqual(new Set(reply.body.tasks.map(({ body }) => body)), new Set([order, { order }]));
       for (const task of reply.body.tasks) await plain.call('unlock', task);
 

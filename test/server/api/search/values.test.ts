@@ -3,6 +3,7 @@ import { describe, it } from 'node:test';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { OPEN_FORM } from '../../../support/packages.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
 import { change, find, orders, pagesOf, start } from './orders.ts';
 
@@ -67,7 +68,8 @@ for (const target of testDatabases()) {
 
       it('follows a value that changes, also in the turn that ends the instance', async (test) => {
         const engine = await engineOf(test);
-        await engine.deploy(orders({ searchable }));
+        const steps = '[{ user-task: Approve, form: open }]';
+        await engine.deploy({ ...orders({ searchable, steps }), ...OPEN_FORM });
         const id = await start(engine, { order: { orderId: 1 } });
         const found = () =>
           Promise.all(['1', '2', '3'].map(async (value) => (await find(engine, byId(value))).ids));
