@@ -78,7 +78,7 @@ export function findForm(forms: Forms, key: string): Form | null {
   return [...forms.values()].find(({ path }) => path?.endsWith(`/${fileName}`) === true) ?? null;
 }
 
-/** Without its form a task would take any variables, so a wrong id is an error. */
+/** Without its form a task could not take its values, so a wrong id is an error. */
 function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): readonly Finding[] {
   return [...processes].flatMap(({ nodes, marks }) =>
     [...nodes.values()].flatMap((node): Finding[] => {

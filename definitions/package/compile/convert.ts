@@ -124,6 +124,7 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
     ...needed,
     ...flowErrors,
     ...(rules.hasStrictConditions && !isStrict ? compiled.processes.flatMap(lostStrictness) : []),
+    ...(rules.isOfOtherEngine ? compiled.processes.flatMap(lostSubmissions) : []),
     ...lostSemantics(document, document.root),
   ];
   return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };
@@ -141,6 +142,15 @@ function lostStrictness({ nodes, flows, place }: ProcessDefinition): readonly Fi
     );
   const message = 'in the flow a condition that gives null is false; in this process it raises an incident';
   return hasCondition ? [{ code: NOTE, severity: 'warning', message, place }] : [];
+}
+
+/** Another engine's user task takes any variables, and that of a flow only the fields of its form. */
+function lostSubmissions({ nodes }: ProcessDefinition): readonly Finding[] {
+  const message =
+    'in the flow this task takes no variables; give it a form or an output if a person enters any';
+  return [...nodes.values()]
+    .filter((node) => node.kind === 'userTask' && (node.details?.formId ?? null) === null)
+    .map(({ place }) => asAdvice({ code: NOTE, severity: 'warning', message, place }));
 }
 
 /** Reports the features of other engines that a flow cannot express. The number of retries is left to the channel. */

@@ -183,6 +183,18 @@ function withOwnForms(process) {
   return { ...process, nodes: new Map(nodes) };
 }
 
+/** Lets each user task take any values if it has a form, or if the conversion has noted that it no longer does. */
+function withAnyValues(process, findings) {
+  const nodes = [...process.nodes].map(([id, node]) => {
+    const isNoted = findings.some(
+      ({ message, place }) => place.elementId === id && /takes no variables/.test(message),
+    );
+    const { writesOnlyFields: _, ...open } = node;
+    return [id, isNoted || node.details?.formId ? open : node];
+  });
+  return { ...process, nodes: new Map(nodes) };
+}
+
 /** Takes their own variables from the runs of each loop at which the conversion has noted them. */
 function withSharedRuns(process, findings) {
   const nodes = [...process.nodes].map(([id, node]) => {
@@ -225,8 +237,8 @@ if (hasCorpus) {
       );
       const made = flows.map(({ text }) => compileFlow(fileOf('p.yaml', text), { decisions }).processes[0]);
       assert.deepEqual(
-        made.map((each) => each && behaviourOf(withSharedRuns(each, findings))),
-        processes.map(withOwnForms).map(behaviourOf),
+        made.map((each) => each && behaviourOf(withAnyValues(withSharedRuns(each, findings), findings))),
+        processes.map((each) => behaviourOf(withAnyValues(withOwnForms(each), findings))),
         file.path,
       );
     }
