@@ -134,7 +134,7 @@ export type Stimulus =
       readonly callId?: number;
       /** Writes into the token's element itself, or wherever that element sees each name (local-variables.ts). */
       readonly reach?: 'local' | 'nearest';
-      /** A string that replaces a date, a time or a duration is read as one (keep-types.ts). Only the Camunda APIs leave this out. */
+      /** A string that replaces a date, a time or a duration is read as one (keep-types.ts). Only the APIs of other engines leave this out. */
       readonly keepsTypes?: boolean;
       /** The strings at these paths are read as values of these types. */
       readonly types?: Readonly<Record<string, TemporalKind>> | undefined;

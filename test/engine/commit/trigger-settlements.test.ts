@@ -102,6 +102,8 @@ describe('what a trigger settles', () => {
       assert.deepEqual(rowsOf(bySignal), { ...nothing, ...ofSignal });
       const byTimer = outcomes();
       byTimer.refuse(timer, error);
+      assert.deepEqual(rowsOf(byTimer), nothing, 'S4: the row stays until there is room for its dead letter');
+      byTimer.refuse({ ...timer, mayGiveUp: true }, error);
       assert.deepEqual(rowsOf(byTimer), { ...nothing, ...ofTimer });
       const isGivenUp = ofTimer.movedTimers !== undefined;
       assert.deepEqual(
@@ -116,7 +118,7 @@ describe('what a trigger settles', () => {
     const settled = outcomes();
     const start = { tenant: 't', module: 'm', ...key, name: 'stock', payload: '{"n":1}' };
     const error = new EngineError('SUTRA.INBOUND.ALIAS_TAKEN', 'taken', { attributes: { retryable: false } });
-    settled.refuse({ ...signal, start }, error);
+    settled.refuse({ ...signal, start, mayGiveUp: true }, error);
     assert.deepEqual(settled.deliveredIds, [7]);
     const [{ id: _id, body, ...letter } = { body: Buffer.of() }, ...others] = settled.letters;
     assert.deepEqual(others, []);

@@ -14,7 +14,7 @@ table('the file', [
     '▮zzzzzzzz: p\nsteps: [ end ]',
     [
       'FLOWS.KEY_UNKNOWN',
-      '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, inputs, result, variables.',
+      '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, intended, inputs, result, variables.',
     ],
   ],
   ['steps: ▮[]', ['FLOWS.EMPTY', 'steps of the flow has no steps; write at least one.']],
@@ -152,7 +152,7 @@ table(
       '- start:\n  ▮variable: b\n- end',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"variable" is not a key of start; its keys are alias, form, candidate-groups, started-by, id, name, audit.',
+        '"variable" is not a key of start; its keys are alias, form, candidate-groups, started-by, id, name, audit, intended.',
       ],
     ],
     [

@@ -142,21 +142,21 @@ table(
       '- reply: { ▮content: 1 }',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"content" is not a key of reply; its keys are body, headers, content-type, schema, continue, id, name, audit.',
+        '"content" is not a key of reply; its keys are body, headers, content-type, schema, continue, id, name, audit, intended.',
       ],
     ],
     [
       '- reply: =1\n  ▮bdy: 2',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"bdy" is not a key of reply; its keys are headers, content-type, schema, continue, id, name, audit.',
+        '"bdy" is not a key of reply; its keys are headers, content-type, schema, continue, id, name, audit, intended.',
       ],
     ],
     [
       '- signal: news\n  ▮variable: x',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"variable" is not a key of signal; its keys are body, compensate, id, name, audit.',
+        '"variable" is not a key of signal; its keys are body, compensate, id, name, audit, intended.',
       ],
     ],
     ['- ▮escalate:', ['FLOWS.VALUE_INVALID', 'escalate is empty; write a code.']],
@@ -285,7 +285,7 @@ table(
       '- wait: a\n  ▮dedup-key: b',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, validators, on-validation, redactors, alias, compensate, id, name, audit.',
+        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, validators, on-validation, redactors, alias, compensate, id, name, audit, intended.',
       ],
     ],
     ['- wait: ▮[ { channel: a } ]', ['FLOWS.VALUE_INVALID', 'wait has only 1 item; it needs at least 2.']],
@@ -472,7 +472,7 @@ table(
       '- try: [ call: a ]\n  on-error: ▮x',
       [
         'FLOWS.VALUE_INVALID',
-        'on-error of try must be a mapping of id, name, audit, code, code-variable, message-variable, steps.',
+        'on-error of try must be a mapping of id, name, audit, intended, code, code-variable, message-variable, steps.',
       ],
     ],
     ['- try: [ call: a ]\n  on-error: ▮[]', ['FLOWS.EMPTY', 'on-error of try is an empty list.']],
@@ -482,18 +482,18 @@ table(
       ['FLOWS.VALUE_INVALID', 'code-variable of on-error of try must be the name of a variable.'],
       [
         'FLOWS.KEY_UNKNOWN',
-        '"message" is not a key of on-error of try; its keys are message-variable, steps, id, name, audit.',
+        '"message" is not a key of on-error of try; its keys are message-variable, steps, id, name, audit, intended.',
       ],
       [
         'FLOWS.KEY_UNKNOWN',
-        '"continue" is not a key of on-error of try; its keys are message-variable, steps, id, name, audit.',
+        '"continue" is not a key of on-error of try; its keys are message-variable, steps, id, name, audit, intended.',
       ],
     ],
     [
       '- try: [ call: a ]\n  on-timeout: ▮PT5M',
       [
         'FLOWS.VALUE_INVALID',
-        'on-timeout of try must be a mapping of id, name, audit, after, at, every, continue, steps.',
+        'on-timeout of try must be a mapping of id, name, audit, intended, after, at, every, continue, steps.',
       ],
     ],
     [
