@@ -89,7 +89,7 @@ export const retentionRows = {
     min: 0,
     max: 1_000_000,
     meaning:
-      'With so many dead letters, a buffer takes no new message, and other refused inputs wait or go back to their sender. Messages that were buffered before still become dead letters.',
+      'Once a tenant has so many dead letters, its buffers take no new message, and its other refused inputs wait or go back to their sender. Messages that were buffered before still become dead letters.',
   },
   'sutra.buffer.max-duration': {
     field: 'buffer.maxDurationMs',

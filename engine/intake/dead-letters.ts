@@ -94,9 +94,9 @@ export class DeadLetters {
     this.#report.counted(counts);
   }
 
-  /** Tells whether there is room for a dead letter, and reports it if there is none. */
-  async hasRoom(kind: DeadLetterKind): Promise<boolean> {
-    const { hasRoom } = await readLetterRoom(this.#options.database, this.#options.maxCount);
+  /** Tells whether the tenant has room for a dead letter, and reports it if not. */
+  async hasRoom(tenant: string, kind: DeadLetterKind): Promise<boolean> {
+    const { hasRoom } = await readLetterRoom(this.#options.database, tenant, this.#options.maxCount);
     if (!hasRoom) this.counted({ kept: [], dropped: [kind] });
     return hasRoom;
   }

@@ -87,7 +87,7 @@ export interface ProcessStartsOptions {
   readonly database: StatementRunner;
   readonly settings: { readonly feel: CostLimits };
   readonly contents: KeyContents;
-  readonly letters: { hasRoom(kind: DeadLetterKind): Promise<boolean> };
+  readonly letters: { hasRoom(tenant: string, kind: DeadLetterKind): Promise<boolean> };
 }
 
 export class ProcessStarts implements StartTimerPort, SignalPort {
@@ -280,10 +280,12 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   async #submitTrigger(request: TurnRequest): Promise<TurnAnswer> {
     const { settles } = request;
     const answer = await this.#submit(request);
-    const isStart = settles?.kind === 'startTimer' || (settles?.kind === 'signal' && settles.start !== null);
-    if (!isStart || answer.kind !== 'refused') return answer;
-    if (!isPermanentRefusal(answer.error) || isStillRunning(answer.error)) return answer;
-    if (!(await this.#letters.hasRoom(settles.kind === 'signal' ? 'signal' : 'timer'))) return answer;
+    if (answer.kind !== 'refused' || (settles?.kind !== 'startTimer' && settles?.kind !== 'signal'))
+      return answer;
+    const [start, kind] =
+      settles.kind === 'signal' ? [settles.start, 'signal' as const] : [settles, 'timer' as const];
+    if (start === null || !isPermanentRefusal(answer.error) || isStillRunning(answer.error)) return answer;
+    if (!(await this.#letters.hasRoom(start.tenant, kind))) return answer;
     return this.#submit({ ...request, settles: { ...settles, mayGiveUp: true } });
   }
 

@@ -39,6 +39,10 @@ export interface LetterStart {
   readonly trigger: number;
 }
 
+/** Builds SQL for how many more dead letters the tenant may have. It uses `dead_letter_tenant`, and counts no further than the limit. */
+export const letterRoom = (tenant: string, maxCount: string): string =>
+  `${maxCount}::integer - (SELECT count(*) FROM (SELECT FROM dead_letter AS own WHERE own.tenant = ${tenant} AND own.attempts > 0 LIMIT ${maxCount}::integer) AS counted)`;
+
 /**
  * Uses `dead_letter_key` and `incident_subject`. Counts no further than the limit. Letters that are there already are
  * brought up to date even when there is no room. A message key may occur once in a call.
@@ -46,10 +50,7 @@ export interface LetterStart {
 export const INSERT_DEAD_LETTERS = {
   name: 'insert_dead_letters',
   text: `
-WITH room AS (
-  SELECT $17::integer - count(*) AS left_over
-  FROM (SELECT FROM dead_letter LIMIT COALESCE($17::integer, 0)) AS counted
-), kept AS (
+WITH kept AS (
   INSERT INTO dead_letter AS d (id, kind, tenant, module, channel, message_key, signal_name, deployment_id, process_id,
     start_event_id, trigger, headers, content_type, body, code, message)
   SELECT l.id, l.kind, l.tenant, l.module, l.channel, l.message_key, l.signal_name, l.deployment_id, l.process_id,
@@ -58,7 +59,8 @@ WITH room AS (
     $9::text[], $10::text[], $11::integer[], $12::jsonb[], $13::text[], $14::bytea[], $15::text[], $16::text[])
     WITH ORDINALITY AS l (id, kind, tenant, module, channel, message_key, signal_name, deployment_id, process_id,
       start_event_id, trigger, headers, content_type, body, code, message, number)
-  WHERE $17::integer IS NULL OR l.number <= (SELECT left_over FROM room)
+  WHERE $17::integer IS NULL
+    OR cardinality(array_positions(($3::text[])[1:l.number], l.tenant)) <= ${letterRoom('l.tenant', '$17')}
     OR EXISTS (
       SELECT FROM dead_letter AS e
       WHERE e.tenant = l.tenant AND e.module = l.module AND e.channel = l.channel AND e.message_key = l.message_key
@@ -92,7 +94,7 @@ export interface KeptLetter {
 }
 
 /**
- * Inserts dead letters with their incidents, and returns those that were kept, which are fewer once there are `maxCount` letters. Concurrent
+ * Inserts dead letters with their incidents, and returns those that were kept, which are fewer once their tenant has `maxCount` letters. Concurrent
  * commits do not count each other's.
  * @param maxCount null for accepted work, whose room was checked before
  */
@@ -124,17 +126,13 @@ export async function insertDeadLetters(
   return kept.map(({ id, attempts }) => ({ id, attempts }));
 }
 
-/** Builds the condition that there are fewer dead letters than this parameter. It counts no further than that. */
-export const hasLetterRoom = (maxCount: string): string =>
-  `(SELECT count(*) FROM (SELECT FROM dead_letter LIMIT ${maxCount}::integer) AS counted) < ${maxCount}::integer`;
-
 export const READ_LETTER_ROOM = {
   name: 'read_letter_room',
   text: `
-SELECT ${hasLetterRoom('$1')} AS "hasRoom"`,
+SELECT ${letterRoom('$1::text', '$2')} > 0 AS "hasRoom"`,
 };
 
-export const readLetterRoom = returningOne<{ readonly hasRoom: boolean }, [maxCount: number]>(
+export const readLetterRoom = returningOne<{ readonly hasRoom: boolean }, [tenant: string, maxCount: number]>(
   READ_LETTER_ROOM,
 );
 

@@ -106,6 +106,7 @@ import * as keySecret from './migrations/0103-key-secret.ts';
 import * as upgradeGrace from './migrations/0104-upgrade-grace.ts';
 import * as replicationSessions from './migrations/0105-replication-sessions.ts';
 import * as refusedPackages from './migrations/0106-refused-packages.ts';
+import * as lettersByTenant from './migrations/0107-letters-by-tenant.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -237,4 +238,5 @@ export const migrations: readonly Migration[] = [
   upgradeGrace,
   replicationSessions,
   refusedPackages,
+  lettersByTenant,
 ];

@@ -3,7 +3,7 @@
  *
  * B1 A message never overtakes an older one of its queue. It is buffered after it, even if an instance waits.
  * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
- *    While the dead letters are at their limit, a channel's message is refused too, because it might become one.
+ *    While its tenant's dead letters are at their limit, a channel's message is refused too, because it might become one.
  * B3 A repetition of a message that is still buffered is a duplicate. So is a person's request with its key.
  */
 import { EngineError } from '../../../base/engine-error.ts';
@@ -147,13 +147,13 @@ export class BufferedTurns implements BufferWrites {
   /** Buffers a message that nobody has received. */
   #keepWaiting(plan: BufferPlan, older: readonly MessageGroup[]): AppliedTurn {
     const { limits, room } = this.#state;
-    const { id, channel } = plan.message;
+    const { id, tenant, channel } = plan.message;
     const waitingCount = older.reduce((sum, group) => sum + (isWaiting(group) ? group.count : 0), 0);
     if (waitingCount >= limits.maxPerKey) return bufferFull(channel, 'buffer.max-per-key', limits.maxPerKey);
     if (room === null) this.#needs.lacksBufferRoom = true;
     else if (this.inserts.filter(isWaiting).length >= room.room) {
       return bufferFull(channel, 'buffer.max-count', limits.maxCount);
-    } else if (!room.hasLetterRoom && plan.inboxKeys === null) {
+    } else if (room.fullTenants.includes(tenant) && plan.inboxKeys === null) {
       return bufferFull(channel, 'dead-letter.max-count', limits.maxDeadLetters);
     }
     this.#insert(plan, []);
@@ -178,7 +178,7 @@ function isWaiting({ receivedBy }: Pick<BufferedMessage, 'receivedBy'>): boolean
 const countedBy = {
   'buffer.max-count': 'buffered messages',
   'buffer.max-per-key': 'buffered messages with the same key',
-  'dead-letter.max-count': 'dead letters',
+  'dead-letter.max-count': 'dead letters of this tenant',
 };
 
 function bufferFull(channel: string, key: keyof typeof countedBy, limit: number): AppliedTurn {

@@ -38,6 +38,7 @@ export class BufferState {
   /** The room is null until a turn needs to know it. */
   room: BufferRoom | null = null;
   readonly #runner: StatementRunner;
+  readonly #tenants = new Set<string>();
 
   constructor(runner: StatementRunner, limits: BufferLimits) {
     this.#runner = runner;
@@ -46,6 +47,7 @@ export class BufferState {
 
   /** Sends its statements before it returns, so they share a round trip with what the caller sends next. */
   async read(plans: readonly BufferPlan[], sharedKeys: readonly SharedKey[]): Promise<void> {
+    for (const { message } of plans) this.#tenants.add(message.tenant);
     const ordered = plans.filter(({ keepMs, position }) => keepMs > 0 || position !== null);
     const queueKeys = [...new Set(ordered.map(({ message }) => message.queueKey))];
     const keys = plans.flatMap(({ message: { tenant, module, channel, dedupKey }, position }) =>
@@ -62,6 +64,7 @@ export class BufferState {
   }
 
   async readRoom(): Promise<void> {
-    this.room = await readBufferRoom(this.#runner, this.limits.maxCount, this.limits.maxDeadLetters);
+    const { maxCount, maxDeadLetters } = this.limits;
+    this.room = await readBufferRoom(this.#runner, maxCount, maxDeadLetters, [...this.#tenants]);
   }
 }

@@ -8,7 +8,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
-import { hasLetterRoom } from '../dead-letters.ts';
+import { letterRoom } from '../dead-letters.ts';
 import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import { INBOX_KEYS, openDigest, type InboxKey, type StoredDigest } from '../instances/inbox.ts';
@@ -236,7 +236,8 @@ SELECT $1::integer - CASE
   ELSE (
     SELECT count(*)
     FROM (SELECT FROM buffered_message WHERE recheck_at IS NOT NULL AND position > 0 LIMIT $1::integer) AS counted)
-  END AS room, ${hasLetterRoom('$2')} AS "hasLetterRoom"
+  END AS room,
+  ARRAY(SELECT t.tenant FROM unnest($3::text[]) AS t (tenant) WHERE ${letterRoom('t.tenant', '$2')} <= 0) AS "fullTenants"
 FROM (
   SELECT COALESCE(
     (SELECT position FROM buffered_message WHERE recheck_at IS NOT NULL ORDER BY position DESC LIMIT 1)
@@ -248,13 +249,15 @@ FROM (
 export interface BufferRoom {
   /** At least so many more messages may wait. */
   readonly room: number;
-  readonly hasLetterRoom: boolean;
+  /** Those of the given tenants that have no room for a dead letter. */
+  readonly fullTenants: readonly string[];
 }
 
 /** Concurrent commits do not count each other's messages. */
-export const readBufferRoom = returningOne<BufferRoom, [maxCount: number, maxDeadLetters: number]>(
-  READ_BUFFER_ROOM,
-);
+export const readBufferRoom = returningOne<
+  BufferRoom,
+  [maxCount: number, maxDeadLetters: number, tenants: readonly string[]]
+>(READ_BUFFER_ROOM);
 
 const list = (column: string): string => `ARRAY(SELECT jsonb_array_elements_text(${column}))`;
 

@@ -221,6 +221,14 @@ for (const target of testDatabases()) {
     });
     const { status, body } = await pay('c');
     assert.deepEqual([status, body.attributes.ceiling], [429, 'sutra.dead-letter.max-count']);
+    await engine.deploy({
+      'package.yaml': "labels: { tenant: other, module: shop, version: '1' }",
+      'channels.yaml':
+        'channels: [{ name: early, transport: http, bind: POST /early, ack-mode: on-persist, buffer: PT1H }]',
+      'flows/open.yaml':
+        'steps: [{ wait: early, alias: { ref: { expression: =ref, message: =payload.ref } } }]',
+    });
+    assert.equal((await engine.post('/early', { ref: 'c' })).body.buffered, true);
     for (const ref of ['a', 'b', 'd']) await engine.post('/channels/collect', { ref, wanted: 1 });
     assert.equal((await pay('d')).status, 202);
     for (const { id } of letters)

@@ -34,6 +34,13 @@ for (const target of testDatabases()) {
         )
       ).map(({ id, message }) => [id, message]);
 
+    it('have their limit for each tenant', async () => {
+      await clear();
+      const [own, over, other] = [letter(null), letter(null), { ...letter(null), tenant: 'u' }];
+      const kept = await insertDeadLetters(database, [own, over, other], 1);
+      assert.deepEqual(new Set(kept.map(({ id }) => id)), new Set([own.id, other.id]));
+    });
+
     it('are kept up to the limit, those of a call in its order, and brought up to date beyond it', async () => {
       await clear();
       const [one, two, three] = [letter('1'), letter(null), letter('3')];

@@ -223,7 +223,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   insert_chained_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'`, 25: FRESH_IDS, 30: `'{0,1}'` },
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
   insert_runs: { 1: FRESH_IDS },
-  read_letter_room: { 1: '100' },
+  read_letter_room: { 2: '100' },
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },
