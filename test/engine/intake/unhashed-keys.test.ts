@@ -35,13 +35,19 @@ for (const target of testDatabases())
         await knex(table).where({ dedup_key: key }).update({ content_digest: null });
     }
 
-    /** Runs the migration again, so that all rows are from before it. */
-    async function upgradeNow() {
-      await knex.transaction(async (transaction) => {
-        for (const table of ['inbox', 'buffered_message', 'erased_key'])
+    /**
+     * Runs the migration again, so that all rows are from before it. The engine runs meanwhile, so each table has a transaction of
+     * its own, which cannot deadlock with a turn, and in which the rows of `oldKey` lose their digests.
+     */
+    async function upgradeNow(oldKey) {
+      for (const table of ['inbox', 'buffered_message', 'erased_key'])
+        await knex.transaction(async (transaction) => {
           await transaction.raw(`ALTER TABLE ${table} DROP COLUMN may_be_unhashed`);
-        for (const statement of upgrade.trim().split('\n')) await transaction.raw(statement);
-      });
+          if (oldKey !== undefined && table !== 'erased_key')
+            await transaction(table).where({ dedup_key: oldKey }).update({ content_digest: null });
+          for (const statement of upgrade.split('\n').filter((line) => line.includes(` ${table} `)))
+            await transaction.raw(statement);
+        });
     }
 
     async function erase(instanceId) {
@@ -58,8 +64,7 @@ for (const target of testDatabases())
         const [old, later] = [`old ${name}`, `later ${name}`];
         await send(path, old, body);
         const repeat = await send(path, old, body);
-        await forgetDigests(old);
-        await upgradeNow();
+        await upgradeNow(old);
         await send(path, later, body);
         await forgetDigests(later);
         const { status, body: answer } = await send(path, old, body);
@@ -70,12 +75,15 @@ for (const target of testDatabases())
 
     it('answers the repeat of a buffered message that is delivered after the upgrade', async () => {
       await send('/early', 'waited', { ref: 'r' });
-      await forgetDigests('waited');
-      await upgradeNow();
+      await upgradeNow('waited');
       const { body } = await engine.post('/sutra/processes/open/start', { variables: { ref: 'r' } });
       await engine.ended(body.instanceId);
       const repeat = (await send('/early', 'waited', { ref: 'r' })).body;
-      assert.deepEqual([repeat.instanceId, repeat.duplicate], [body.instanceId, true]);
+      assert.deepEqual(
+        [repeat.instanceId, repeat.duplicate],
+        [body.instanceId, true],
+        JSON.stringify(repeat),
+      );
     });
 
     it('answers the repeat of a message that was erased before the upgrade, and not afterwards', async () => {
