@@ -6,6 +6,7 @@ import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { sutraOrThrow } from '../support/command.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { claims, failTask, startClaim } from './claims.ts';
 import { work } from './shop.ts';
 import { openTab } from './tab.ts';
@@ -108,9 +109,13 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         { wait: { timer: 'P1D' }, id: 'pause' },
       ];
       const version = (...steps) => engine.deploy(filesOf({ module: 'twice', steps }));
-      await version(charge, pause);
-      const { instanceId } = (await engine.post('/sutra/processes/twice/start', {})).body;
-      await work(engine, 'book');
+      const oldId = await version(charge, pause);
+      const charged = async () => {
+        const { body } = await engine.post('/sutra/processes/twice/start', {});
+        await work(engine, 'book');
+        return body.instanceId;
+      };
+      const [instanceId, otherId] = [await charged(), await charged()];
       const targetId = await version(pause, charge);
       await tab.go(`instances/${instanceId}`);
       await tab.button('Migrate').click();
@@ -119,6 +124,14 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await tab.confirm('Migrate');
       assert.equal((await engine.instance(instanceId)).deploymentId, targetId);
       for (const error of tab.errors.splice(0)) assert.match(error, /status of 409/);
+
+      await tab.go(`processes/${oldId}/twice`);
+      await tab.button('Change all').click();
+      await tab.page.getByLabel('Action').selectOption('migrate');
+      await tab.see(/charge has already run/);
+      await tab.page.getByLabel('Accept that finished work may run again').check();
+      await tab.button('Migrate 1 instance').click();
+      await eventually(async () => (await engine.instance(otherId)).deploymentId === targetId);
     });
 
     it('says before a migration how many instances do not fit, and why', async () => {

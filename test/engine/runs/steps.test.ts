@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
+import { IdleRuns } from '../../../engine/scheduler/idle-runs.ts';
+import { Sweep } from '../../../engine/scheduler/sweep.ts';
 import { purgeAttempts } from '../../../engine/store/maintenance/purge.ts';
 import { purgeEndedRuns, purgeIdleRuns } from '../../../engine/store/runs/purge.ts';
 import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
-import { TestEngine } from '../../support/engine.ts';
+import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { CANARY, columnsWithCanary } from '../store/encryption/canary.ts';
 import { exhaust, fail, NOW, publish, refusalOf, RISK, succeed, TestRun } from './run-calls.ts';
 
@@ -281,6 +283,40 @@ for (const target of testDatabases()) {
         await run.add(channel);
         await succeed(engine, channel);
       }
+    });
+
+    it('does not walk past many kept runs again in each sweep, and still deletes a later idle one', async () => {
+      const age = (run, days) => {
+        const time = new Date(Date.now() - days * 86_400_000);
+        return database.knex('run').where({ id: run.id }).update({ created_at: time, updated_at: time });
+      };
+      const sweep = (idleRuns) =>
+        new Sweep(database, collectingLog(), new AbortController().signal).purge(
+          idleRuns.rows(86_400_000, 1),
+        );
+      const failed = [];
+      await publish(engine, 'kept@1');
+      for (const days of [9, 8, 7]) {
+        const run = await TestRun.create(engine);
+        await run.add('kept@1');
+        await exhaust(engine, 'kept@1');
+        await age(run, days);
+        failed.push(run);
+      }
+      const idleRuns = new IdleRuns();
+      assert.equal(await sweep(idleRuns), 0);
+
+      const [cancelled, abandoned] = [failed[0], await TestRun.create(engine)];
+      await cancelled.post('cancel');
+      await Promise.all([age(cancelled, 9), age(abandoned, 2)]);
+      const statuses = () =>
+        Promise.all(
+          [cancelled, failed[1], abandoned].map(async ({ path }) => (await engine.get(path)).status),
+        );
+      await sweep(idleRuns);
+      assert.deepEqual(await statuses(), [200, 200, 404]);
+      await sweep(new IdleRuns());
+      assert.deepEqual(await statuses(), [404, 200, 404]);
     });
 
     it('keeps a run for its retention, and for ever while a worker can get a step of it or it has an incident', async () => {
