@@ -77,9 +77,10 @@ export class LoadWorkers {
       result: { key, mark },
     });
     // A duplicate under a completion id of its own is this very result, whose first answer was lost.
-    if (answer.status === 200) this.accepted.push({ instanceId, channel, key, mark });
+    const isIgnored = answer.body['status'] === 'IGNORED';
+    if (answer.status === 200 && !isIgnored) this.accepted.push({ instanceId, channel, key, mark });
     else {
-      const code = String(answer.body['code']);
+      const code = isIgnored ? 'IGNORED' : String(answer.body['code']);
       this.refusals.set(code, (this.refusals.get(code) ?? 0) + 1);
     }
   }

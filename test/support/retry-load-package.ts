@@ -32,7 +32,12 @@ export function retryPackage(peerUrl: string): Record<string, string> {
   - { name: answers, transport: http, bind: "POST /channels/answers", ack-mode: on-persist }
   - { name: asks, transport: pull }
   - { name: checks, transport: pull }
-  - { name: peer, transport: http, bind: "${peerUrl}" }`,
+  # A GET leaves no doubt, so a call that times out is tried again.
+  - name: peer
+    transport: http
+    bind: "${peerUrl}"
+    request: { method: GET, query: { n: =n } }
+    response: { statuses: { 202: wait } }`,
     processes: {
       order: `${start('orders', '', 'name="order"')}
         ${call('ask', 'asks', `${n}${timeout}${retry(ASK_ATTEMPTS)}<q:alias name="order" expression="string(order.n)"/><q:output variable="asked"/>`)}

@@ -4,7 +4,6 @@
  */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { pause } from './fault-load.ts';
 import type { RetryLoadClient } from './retry-load-client.ts';
 import { CALL_TIMEOUT_MS, isRefused } from './retry-load-package.ts';
@@ -28,18 +27,16 @@ export class RetryLoadPeer {
   constructor() {
     this.#server = createServer((request, response) => {
       const key = String(request.headers['idempotency-key']);
-      void json(request)
-        .then((body) => {
-          const isFirst = !this.#manners.has(key);
-          const manner = this.#mannerOf(key, numberOf(body));
-          const status = manner === 'refuses' ? 400 : manner === 'answers' ? 200 : 202;
-          response.writeHead(status, { 'content-type': 'application/json' });
-          response.end(JSON.stringify({ key }));
-          if (isFirst && manner === 'answers-later') this.#answer(key, 50);
-          if (isFirst && manner === 'answers-late') this.#answer(key, CALL_TIMEOUT_MS + 250);
-        })
-        // The engine was killed while it asked.
-        .catch(() => response.destroy());
+      const isFirst = !this.#manners.has(key);
+      const manner = this.#mannerOf(
+        key,
+        Number(new URL(request.url ?? '', 'http://peer').searchParams.get('n')),
+      );
+      const status = manner === 'refuses' ? 400 : manner === 'answers' ? 200 : 202;
+      response.writeHead(status, { 'content-type': 'application/json' });
+      response.end(JSON.stringify({ key }));
+      if (isFirst && manner === 'answers-later') this.#answer(key, 50);
+      if (isFirst && manner === 'answers-late') this.#answer(key, CALL_TIMEOUT_MS + 250);
     });
   }
 
@@ -90,9 +87,4 @@ function randomManner(): Manner {
   if (chance < 0.6) return 'answers';
   if (chance < 0.75) return 'answers-later';
   return chance < 0.95 ? 'answers-late' : 'forgets';
-}
-
-function numberOf(body: unknown): number {
-  if (typeof body === 'object' && body !== null && 'n' in body) return Number(body.n);
-  throw new Error('a request without a number');
 }

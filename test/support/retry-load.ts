@@ -58,7 +58,7 @@ export class RetryLoad {
   }
 
   #noteHandout({ idempotencyKey }: Task, before: ReadonlyMap<string, number>): void {
-    const [, call = '', digits = '1'] = /^(.*:call-\d+)(?:\.(\d+))?$/.exec(idempotencyKey) ?? [];
+    const [, call = '', digits = '1'] = /^([^.]*)(?:\.(\d+))?$/.exec(idempotencyKey) ?? [];
     const attempt = Number(digits);
     if (attempt < (before.get(call) ?? 0)) this.staleHandouts.push(idempotencyKey);
     this.#latestAttempts.set(call, Math.max(attempt, this.#latestAttempts.get(call) ?? 0));

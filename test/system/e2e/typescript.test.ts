@@ -153,7 +153,7 @@ const shop = createClient<Types & Shop>({ baseUrl, tenant: 'main', module: 'shop
 createClient<Shop>({ baseUrl, tenant: 'main', module: 'orders' }); // wrong
 for (const task of (await shop.listUserTasks()).userTasks) await shop.completeUserTask(task, { approved: true });
 await shop.completeUserTask('id', { approved: 'yes' }); // wrong
-await shop.completeUserTask('id', {});
+await shop.completeUserTask('id', {}); // wrong
 const pay = createClient<Pay>({ baseUrl, tenant: 'main', module: 'pay' });
 await pay.completeUserTask('id', { signed: true });
 await pay.completeUserTask('id', { note: 'later' }); // wrong

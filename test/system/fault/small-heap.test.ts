@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
+import { DEPLOY_ANYWAY } from '../../support/accept.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -315,7 +316,7 @@ for (const target of anyDatabase()) {
 
     describe('and the default limits', () => {
       const deploy = (more) =>
-        call('/admin/deployments', {
+        call(DEPLOY_ANYWAY, {
           files: Object.entries({
             'package.yaml': "labels: { tenant: big, module: big, version: '1' }",
             ...more,

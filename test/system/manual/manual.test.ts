@@ -169,7 +169,11 @@ for (const setup of SETUPS) {
         await session.followAll(takeBefore(steps, 'service policy'));
         const tasks = await fetchTasks(session, 'post-booking');
         assert.deepEqual(tasks.map((task) => task.body.amount).sort(), [10, 30]);
-        await session.save('ledger/channels.yaml', blockWith('docs/limiting-work.md', 'services:'));
+        const added = blockWith('docs/limiting-work.md', 'services:').replace('channels:\n', '');
+        await session.save(
+          'ledger/channels.yaml',
+          `${blockWith('docs/limiting-work.md', 'concurrency-key:').trimEnd()}\n${added}`,
+        );
         await session.run('npx sutra deploy ledger');
         await session.followAll(steps);
         const { services } = await call(session, '/sutra/services');

@@ -1,5 +1,6 @@
 /** Is each order where its journal says, and did each thing that anybody was told of happen, and happen once? */
 import assert from 'node:assert/strict';
+import { isKeyOfCall, publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import type { TestDatabase } from '../../../support/database.ts';
 import { asOfTurn, withoutDroppedResults } from '../../../support/retry-audit-story.ts';
 import { instancesOf } from '../../../support/retry-audit.ts';
@@ -166,7 +167,7 @@ function compareRequests({ id, openTasks, deliveries }: SeenInstance, replay: Mi
   for (const { elementId, idempotencyKey, deploymentId: deployment } of openTasks) {
     assert.deepEqual([elementId, idempotencyKey, deployment], [at, key, deploymentId], `a task of ${id}`);
   }
-  const calls = deliveries.filter(({ idempotencyKey }) => idempotencyKey.includes(':call-'));
+  const calls = deliveries.filter(({ idempotencyKey }) => isKeyOfCall(idempotencyKey));
   for (const { elementId, idempotencyKey } of calls) {
     assert.deepEqual([elementId, idempotencyKey], [at, key], `a request of ${id} that has not left`);
   }
@@ -239,7 +240,8 @@ export async function auditNotices(
 ): Promise<void> {
   const known = new Map([...notices].map(([key, texts]) => [key, new Set(texts)]));
   const left = await outboxOf(store);
-  for (const { key, body } of left) {
+  for (const { key: storedKey, body } of left) {
+    const key = publicKeyOf(storedKey);
     known.set(key, (known.get(key) ?? new Set()).add(JSON.stringify(JSON.parse(body))));
   }
   const sent = [...replays.values()].flatMap((replay) =>

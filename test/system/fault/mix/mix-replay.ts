@@ -264,7 +264,7 @@ export class MixReplay {
     }
     this.#need(`entered:${element}`);
     const firstKey = String(this.#turn.detail['idempotencyKey']);
-    assert.match(firstKey, /:call-\d+$/);
+    assert.match(firstKey, /:c[0-9a-z]{16}$/);
     const timeoutAtMs = element === 'pick' ? this.#turn.atMs + PICK_TIMEOUT_MS : null;
     this.#call = { firstKey, attempt: 1, retryAtMs: null, timeoutAtMs };
     this.#sent(element, firstKey);

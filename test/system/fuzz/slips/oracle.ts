@@ -4,9 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { runAtOnce } from '../../../../base/steps.ts';
 import { loadSettings } from '../../../../config/load.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
-import { compilePackage } from '../../../../definitions/package/package.ts';
+import { newPackageSteps } from '../../../../definitions/package/report/proofs.ts';
 import { isScenarioFile, readScenario } from '../../../../definitions/package/scenarios/read-scenario.ts';
 import type { Scenario } from '../../../../definitions/package/scenarios/scenario.ts';
 import type { EmbeddedDatabase } from '../../../../engine/store/embedded/database.ts';
@@ -61,7 +62,7 @@ export class Oracle {
   }
 
   async effectOf({ files, isOfStructure }: Pick<Slip, 'files' | 'isOfStructure'>): Promise<Effect> {
-    const { model } = compilePackage(files);
+    const { model } = runAtOnce(newPackageSteps(files, {}));
     if (model === null) return { kind: 'refused', incidents: [] };
     const changes = elementsOf(model).filter((element) => !this.#rightElements.has(element));
     // Most expressions compile to the same without their `=`.
