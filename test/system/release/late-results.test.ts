@@ -26,8 +26,8 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['late'], []]);
   });
 
-  it('takes an overdue report of a call of 0.5.0, and closes the incident of that release', async (t) => {
-    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
+  it('takes an overdue report of a call of 0.6.0, and closes the incident of that release', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.6.0')).create(
       target,
     );
     t.after(() => replicas.stop());

@@ -1,4 +1,4 @@
-/** Where programs of 0.1.0 and 0.2.0 contradict each other, a deployment of 0.1.0 answers as it did last. */
+/** An upload that 0.1.0 has stored gets Camunda's rules, whether or not 0.2.0 has run it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
@@ -25,11 +25,8 @@ async function firstLoopCounter(engine) {
 
 if (hasRelease('0.1.0'))
   for (const target of postgresqlOnly())
-    for (const [between, expected] of [
-      [[], 1],
-      [[releases[1]], 0],
-    ] as const)
-      it(`loopCounter begins at ${expected} after ${between.length} releases in between`, async (t) => {
+    for (const between of [[], [releases[1]]])
+      it(`loopCounter begins at 0 after ${between.length} releases in between`, async (t) => {
         const replicas = await new MixedReplicas().create(target);
         t.after(() => replicas.stop());
         const first = await replicas.startOld(ENV);
@@ -42,8 +39,8 @@ if (hasRelease('0.1.0'))
         await first.process.kill('SIGTERM');
         for (const release of between) {
           const old = await replicas.startOld(ENV, release);
-          assert.equal(await firstLoopCounter(old), expected);
+          assert.equal(await firstLoopCounter(old), 0);
           await old.process.kill('SIGTERM');
         }
-        assert.equal(await firstLoopCounter(await replicas.startNew(ENV)), expected);
+        assert.equal(await firstLoopCounter(await replicas.startNew(ENV)), 0);
       });
