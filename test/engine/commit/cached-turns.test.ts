@@ -60,11 +60,23 @@ const verdictOf = ({ status, body }: Answer): string | undefined =>
 for (const target of testDatabases()) {
   describe(`turns from remembered rows on ${target.name}`, { timeout: 120_000 }, () => {
     let engine: TestEngine;
+    let releaseLockLoop;
     before(async () => {
-      engine = await TestEngine.start({ database: await target.open() });
+      const database = await target.open();
+      // The loop for expired locks waits, because it would race the completions that must find such a lock first.
+      const released = new Promise((resolve) => (releaseLockLoop = resolve));
+      const run = database.run.bind(database);
+      database.run = (statement, ...more) =>
+        statement.name.startsWith('due_lost_locks')
+          ? released.then(() => run(statement, ...more))
+          : run(statement, ...more);
+      engine = await TestEngine.start({ database });
       await engine.deploy(files);
     });
-    after(() => engine.stop());
+    after(() => {
+      releaseLockLoop();
+      return engine.stop();
+    });
 
     async function batches(rows: 'read' | 'remembered' | 'outdated'): Promise<number> {
       const text = (await engine.get('/metrics')).body as unknown as string;
