@@ -3,9 +3,14 @@ import assert from 'node:assert/strict';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { OpenOptions, TestDatabase, TestTarget } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
-import { SHORT_GRACE } from '../../support/locks.ts';
 import { RetryLoadClient } from '../../support/retry-load-client.ts';
 import { workerPackage } from './worker-package.ts';
+
+/**
+ * This is shorter than a scenario waits for a lock. It is no shorter, because a worker gives an overdue extension a quarter of the
+ * grace, and on a slow machine its repeats would fill the proxy's queue of connections.
+ */
+const GRACE = { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT15S' };
 
 export class WorkerStage {
   readonly engine: EngineProcess;
@@ -28,7 +33,7 @@ export class WorkerStage {
     options: OpenOptions = {},
   ): Promise<WorkerStage> {
     const store = await target.create();
-    const engine = new EngineProcess(await freePort(), { ...store.env, ...SHORT_GRACE });
+    const engine = new EngineProcess(await freePort(), { ...store.env, ...GRACE });
     const stage = new WorkerStage(store, await store.open(options), engine);
     try {
       await engine.start();
