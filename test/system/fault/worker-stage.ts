@@ -7,8 +7,8 @@ import { RetryLoadClient } from '../../support/retry-load-client.ts';
 import { workerPackage } from './worker-package.ts';
 
 /**
- * This is shorter than a scenario waits for a lock. It is no shorter, because a worker gives an overdue extension a quarter of the
- * grace, and on a slow machine its repeats would fill the proxy's queue of connections.
+ * The grace must end before a scenario gives up waiting for a lock. It must not be short either: a worker repeats an overdue
+ * extension after a quarter of the grace, and on a slow machine those repeats would fill the proxy's queue of connections.
  */
 const GRACE = { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT15S' };
 
