@@ -80,6 +80,13 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     name: '--keep-shared',
     reason: 'Instances that also concern other people are kept, unless you give `--include-shared`.',
   },
+  ...['task retry', 'delivery retry'].map((command): RetiredFlag => ({
+    kind: 'flag',
+    command,
+    name: '--include-once',
+    reason:
+      'A filter finds work with `effect: once` too. What may have had its effect is retried only by its id.',
+  })),
   {
     kind: 'flag',
     command: 'instance set',

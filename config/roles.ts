@@ -1,7 +1,16 @@
 /** Roles, and the text form of a grant of one: `worker:acme/orders/charge+refund`. Settings and the CLI use that form. */
 import { quoteText } from '../base/quote-text.ts';
 
-export const ROLES = ['admin', 'deployer', 'operator', 'viewer', 'producer', 'worker', 'user'] as const;
+export const ROLES = [
+  'admin',
+  'deployer',
+  'operator',
+  'revealer',
+  'viewer',
+  'producer',
+  'worker',
+  'user',
+] as const;
 export type Role = (typeof ROLES)[number];
 
 /** A role and where it applies. Null in a field means any. */
@@ -14,8 +23,8 @@ export interface RoleGrant {
 
 /** The spelling of a tenant or a module in a package's labels. */
 const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
-/** These roles cannot be limited to channels, because they act on deployments, principals and user tasks. */
-const WITHOUT_CHANNELS: ReadonlySet<Role> = new Set(['admin', 'deployer', 'user']);
+/** These roles cannot be limited to channels, because they act on deployments, principals, whole instances and user tasks. */
+const WITHOUT_CHANNELS: ReadonlySet<Role> = new Set(['admin', 'deployer', 'revealer', 'user']);
 
 /** Says why a grant could never apply to anything, or returns null. The reason follows the grant's name in a message. */
 export function grantProblem({ role, tenant, module, channels }: RoleGrant): string | null {

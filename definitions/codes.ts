@@ -135,7 +135,7 @@ export const definitionsCodes = {
     'Move the element out of the transaction, and use expect="unchanged" to notice changes meanwhile.',
   ),
   'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE': mistake(
-    'A path under searchable leads through a sensitive variable. No search finds a hidden value.',
+    'A path under searchable is sensitive, or comes from a secret. No search finds a hidden value.',
     'Remove the path, or search by a variable that is not sensitive, such as a customer number.',
   ),
   'SUTRA.PACKAGE.LABEL_MISSING': mistake(
@@ -231,10 +231,6 @@ export const definitionsCodes = {
     "A model uses a channel in a way that the channel's contract rules out.",
     'Remove q:retry from a call with effect: once, and use on-terminal: suspend only for calls.',
   ),
-  'SUTRA.PACKAGE.TIMEOUT_HIDES_OUTCOME': mistake(
-    'A warning: a call with effect: once has a timeout, which withdraws the task even if its effect may have happened.',
-    "Use the channel's task: timeout instead, or let the process check the target system after the timeout.",
-  ),
   'SUTRA.PACKAGE.CHANNEL_ADDED': mistake(
     'A warning: a model uses a channel by the name of a message, a topic or a job type, and channels.yaml does not declare it.',
     'Declare the channel in channels.yaml, unless the default that the finding describes suits you.',
@@ -326,10 +322,6 @@ export const definitionsCodes = {
   'SUTRA.CHANGE.DATA_UNFIT': mistake(
     'A finding of a migration: a later step reads a value that the instance lacks, or has in another form.',
     'Set the variable first, or let the new model read both forms.',
-  ),
-  'SUTRA.CHANGE.CALL_IN_DOUBT': mistake(
-    'A finding of a migration: an ended call may have had its effect, so the next request will wait for a person.',
-    'Look the call up at its service, and accept this code.',
   ),
   'SUTRA.CHANGE.KEY_CHANGED': mistake(
     'A finding of a migration: a correlation key would be missing, get another value, or be that of another instance.',

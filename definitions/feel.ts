@@ -14,7 +14,7 @@ import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
 import { refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
 import { ParseError } from './feel/check-text.ts';
-import { Evaluation, type CallObserver, type Warning } from './feel/compile/evaluation.ts';
+import { Evaluation, type Warning } from './feel/compile/evaluation.ts';
 import { compileProgram, type Program } from './feel/compile/program.ts';
 import { builtinsOf, type FeelDialect } from './feel/dialect.ts';
 import { FeelSyntaxError } from './feel/errors.ts';
@@ -27,7 +27,7 @@ export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from 
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';
 export { ALL_VARIABLES, type ResultForm } from './feel/camunda/names.ts';
 export type { FeelDialect } from './feel/dialect.ts';
-export type { CallObserver, Warning } from './feel/compile/evaluation.ts';
+export type { Warning } from './feel/compile/evaluation.ts';
 
 /**
  * Gives the value of a variable, or undefined when the scope has none of that name.
@@ -50,10 +50,6 @@ export interface CompiledExpression {
   readonly templateReads?: readonly TemplateRead[];
   /** A template's own text, without the values that it fills in. */
   readonly templateText?: string;
-  /** A template's blocks and look-ups, each as an `if` or a filter over the texts and fields that it may write. */
-  readonly templateChoices?: readonly Expression[];
-  /** A stylesheet writes the values at these paths. Of an object, it joins all the values without their keys. */
-  readonly joinedPaths?: readonly (readonly string[])[];
   /**
    * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
    * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.
@@ -66,7 +62,6 @@ export interface CompiledExpression {
     turn: TurnBudget,
     onWarning?: (warning: Warning) => void,
     failures?: Failures,
-    onCall?: CallObserver,
   ) => Value;
 }
 
@@ -131,10 +126,9 @@ function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect):
 }
 
 function evaluatorOf(program: Program, patterns: RegularExpressions | null): CompiledExpression['evaluate'] {
-  return (lookup, turn, onWarning, failures, onCall) => {
+  return (lookup, turn, onWarning, failures) => {
     const meter = new Meter(turn);
     const run = new Evaluation(meter, onWarning, failures);
-    run.onCall = onCall;
     if (patterns !== null) {
       patterns.beginEvaluation();
       usePatterns(run, patterns);

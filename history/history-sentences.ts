@@ -19,7 +19,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
     'warn',
   ],
   cancelling: [
-    'cancelled with compensation[: {reason}][; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
+    'cancelled, and ends when its work is undone and settled[: {reason}][; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
     'warn',
   ],
   commandReceived: [
@@ -49,9 +49,11 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   numberKeptAsText: ['the number at {place} stays text, because it is too long or not finite', 'warn'],
   nameMissing: ['condition not true, because it lacks {names}', 'warn'],
   compensationThrown: ['compensation thrown[ for {activityId}]', 'warn'],
-  reportAwaited: [`told to stop; its report is awaited${KEY}`, 'warn'],
-  lateSuccess: [`succeeded after its interruption, and can be undone${KEY}`, 'warn'],
+  reportAwaited: [`{awaited}; its report is awaited${KEY}`, 'warn'],
+  lateSuccess: [`succeeded after its interruption${KEY}`, 'warn'],
   lateFailure: [`ended after its interruption, with nothing to undo${KEY}`],
+  held: ['waits before its request, until the interrupted calls are settled', 'warn'],
+  callAbandoned: [`abandoned by an operator: it may have had its effect${KEY}`, 'bad'],
   leftInDoubt: [`ended while its request may have had its effect${KEY}`, 'bad'],
   outcomeUnknown: [`outcome unknown: it may have had its effect${KEY}`, 'bad'],
   undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
@@ -112,6 +114,7 @@ function withDerived(detail: Detail): Detail {
     ...detail,
     timer: TIMERS.get(purpose),
     dueAt: typeof dueAtMs === 'number' ? new Date(dueAtMs).toJSON() : null,
+    awaited: 'interruptedCallId' in detail ? 'told to stop' : 'timed out, and its running attempt may finish',
     cause: lastError ?? code,
     key: isDedupKeyWithheld === true ? 'withheld' : (key ?? dedupKey),
   };

@@ -13,6 +13,7 @@ import type { OpenTask, OutlineElement, ShownEntry } from './shown-entries.ts';
 const LATE: ReadonlySet<string> = new Set([
   'flowTaken',
   'leftInDoubt',
+  'callAbandoned',
   'reportAwaited',
   'lateSuccess',
   'lateFailure',

@@ -69,12 +69,11 @@ import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deploymentCommands } from './deployment-commands.ts';
-import { instanceBackfill } from './instance-backfill.ts';
+import { doubtBackfill, searchBackfill } from './instance-backfill.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
-import { secretsBackfill } from './secrets-backfill.ts';
 import { SentJobs } from './sent-jobs.ts';
 import { workGauges } from './work-gauges.ts';
 
@@ -262,7 +261,7 @@ function backgroundServices(
     { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
-    { name: 'backfills', phase: 'producer', service: createBackfills(services, intake), runsWhenHeld: true },
+    { name: 'backfills', phase: 'producer', service: createBackfills(services), runsWhenHeld: true },
     {
       name: 'follow-ups',
       phase: 'producer',
@@ -321,11 +320,11 @@ function createIntake(
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5, hasRisingIds: true });
 }
 
-function createBackfills(services: Services, { tasks }: Intake): Service {
+function createBackfills(services: Services): Service {
   const { database, log } = services;
   const backfills = new Map<string, Backfill>([
-    ['instance-search', instanceBackfill(services)],
-    ['request-secrets', secretsBackfill({ database, secrets: tasks.secrets, log })],
+    ['instance-search', searchBackfill(services)],
+    ['stored-doubts', doubtBackfill(services)],
     [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
   ]);
   return createBackfillLoop(database, backfills, log);

@@ -30,7 +30,6 @@ import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/
 import { openDatabase } from '../engine/store/open-database.ts';
 import { dropFence } from '../engine/store/split/fence.ts';
 import { readLatestSplit, splitView, type SplitView } from '../engine/store/split/splits.ts';
-import { oldTextsNotices } from '../engine/store/tasks/old-texts.ts';
 import { planUpgrade, type UpgradePlan } from '../engine/store/upgrade-plan.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
@@ -110,8 +109,7 @@ export async function administerDatabase(
     const keys = isMigrated ? await readKeyState(database) : null;
     const replicas = isMigrated ? await listReplicas(database) : [];
     const format = isMigrated ? await readFormat(database) : null;
-    const { warnings: unchecked = [], ...guards } = isMigrated ? await guardsAndSplit(database) : {};
-    const warnings = [...unchecked, ...(isMigrated ? await oldTextsNotices(database) : [])];
+    const { warnings = [], ...guards } = isMigrated ? await guardsAndSplit(database) : {};
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,

@@ -1,17 +1,20 @@
-/**
- * Adds the search data that instances of release 0.1.0 lack: their business key, the elements at which they wait, and rows for
- * their user tasks. No instance takes a turn for it, and no snapshot changes.
- */
+/** The backfills that read the snapshots of earlier releases, one instance at a time. Neither changes a snapshot. */
 import { EngineError } from '../base/engine-error.ts';
 import { activeElementsOf, businessKeyOf } from '../engine/commit/write/search-columns.ts';
 import { userTaskRows } from '../engine/commit/write/user-task-writes.ts';
+import { mayHaveStoredDoubts, WAKE_UP_ID } from '../engine/core/calls/stored-doubts.ts';
 import { summaryOf } from '../engine/deployments/version-summary.ts';
 import type { Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
-import { fillSearchColumns, listInstancesToFill } from '../engine/store/instances/search-backfill.ts';
+import {
+  fillSearchColumns,
+  listInstancesToFill,
+  type BackfillRow,
+} from '../engine/store/instances/search-backfill.ts';
 import { insertMissingUserTasks } from '../engine/store/instances/user-tasks.ts';
-import { readInstance, readInstanceAliases } from '../engine/store/queries/instances.ts';
+import { readInstance } from '../engine/store/queries/instances.ts';
 import { wholeInstance, type WholeInstance } from '../engine/store/queries/whole-instance.ts';
+import { wakeInstance } from '../engine/store/triggers/timers.ts';
 import type { Services } from './api/services.ts';
 
 type Deps = Pick<Services, 'database' | 'deployments' | 'instances' | 'log'>;
@@ -24,17 +27,36 @@ const NOTHING_TO_LIST = [
   'SUTRA.INSTANCE.NOT_FOUND',
 ];
 
-export function instanceBackfill(deps: Deps): Backfill {
+/**
+ * Adds the search data that instances of release 0.1.0 lack: their business key, the elements at which they wait, and rows for
+ * their user tasks.
+ */
+export function searchBackfill(deps: Deps): Backfill {
+  return instanceBackfill(deps, ({ id }) => fill(deps, id));
+}
+
+/** Sets a timer for each instance that may have a call in doubt without an incident. The timer's turn raises it. */
+export function doubtBackfill(deps: Deps): Backfill {
+  return instanceBackfill(deps, async ({ id, hasEnded }) => {
+    const instance = hasEnded ? null : await readWhole(deps, id);
+    if (instance !== null && mayHaveStoredDoubts(instance.snapshot))
+      await wakeInstance(deps.database, id, WAKE_UP_ID);
+    return true;
+  });
+}
+
+/** @param visit returns false if the instance must be visited again */
+function instanceBackfill(deps: Deps, visit: (row: BackfillRow) => Promise<boolean>): Backfill {
   return async (pass) => {
     const rows = await listInstancesToFill(deps.database, pass, BATCH_SIZE);
     let isWhole = true;
     // Instances are filled one at a time, which leaves connections for other work and keeps user tasks in order.
-    for (const { id } of rows.filter(({ isWanted }) => isWanted)) {
+    for (const row of rows.filter(({ isWanted }) => isWanted)) {
       try {
-        isWhole = (await fill(deps, id)) && isWhole;
+        isWhole = (await visit(row)) && isWhole;
       } catch (error) {
         if (isOutage(error)) throw error;
-        deps.log.warn('backfill.failed', { cause: errorLabel(error), instanceId: id });
+        deps.log.warn('backfill.failed', { cause: errorLabel(error), instanceId: row.id });
         isWhole = false;
       }
     }
@@ -42,18 +64,21 @@ export function instanceBackfill(deps: Deps): Backfill {
   };
 }
 
+async function readWhole({ database }: Deps, id: string): Promise<WholeInstance | null> {
+  const row = await readInstance(database, id);
+  return row === null ? null : wholeInstance(database, row);
+}
+
 /** Returns false if the instance has changed meanwhile and must be read again. */
 async function fill(deps: Deps, id: string): Promise<boolean> {
   const { database, deployments } = deps;
-  const row = await readInstance(database, id);
-  const instance = row === null ? null : await wholeInstance(database, row);
+  const instance = await readWhole(deps, id);
   if (instance === null) return true;
   const { summary, snapshot } = instance;
   const isListed = summary.endedAt !== null || (await listUserTasks(deps, instance));
-  const aliases = summary.endedAt === null ? await readInstanceAliases(database, id) : [];
-  const process = (await deployments.model(summary.deploymentId))?.processes.get(summary.processId);
-  const key = summary.businessKey ?? businessKeyOf(snapshot, aliases, process);
-  if (key !== summary.businessKey || summary.activeElements === null)
+  const process = (await deployments.model(summary.deploymentId))?.processes.get(summary.processId) ?? null;
+  const key = businessKeyOf(snapshot, summary.endedAt === null ? snapshot.aliases : [], process);
+  if ((summary.businessKey === null && key.businessKey !== null) || summary.activeElements === null)
     await fillSearchColumns(database, summary, key, activeElementsOf(snapshot));
   return isListed;
 }

@@ -29,7 +29,7 @@ import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../definitions/data/values/plain-json.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
-import type { Doubt, LockProof } from '../engine/ports/task-completion.ts';
+import type { LockProof } from '../engine/ports/task-completion.ts';
 import { storedText } from '../engine/tasks/failure-text.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { causesOf, detailsOf } from '../worker/attempt/causes.ts';
@@ -42,7 +42,6 @@ import {
 } from '../worker/attempt/outcome.ts';
 import { Publisher } from '../worker/attempt/publisher.ts';
 import { amendedFailure } from '../worker/attempt/refusals.ts';
-import { isUnanswered } from '../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError } from '../worker/errors.ts';
 import { wholeJson } from '../worker/http/whole-json.ts';
 import { warningsOf } from '../worker/ignored-options.ts';
@@ -330,11 +329,10 @@ export class RegisteredWorker implements Service {
     if (cause === null || (await this.#retryLater(lock, cause))) return;
     const message = messageOf(cause);
     const isUnusable = isUnusableResult(cause);
-    // Compensation must know that a function may have done its work if it was aborted, or if only its result is refused.
+    // The task must stay if its function was aborted, or if only its result is refused.
     const isInDoubt =
       cause instanceof MissingResultError ||
       (task.policy.isUndoable === true && (signal.aborted || isUnusable || 'result' in outcome));
-    const doubt = doubtOf(cause);
     const details =
       cause === thrown && !(cause instanceof MissingResultError) ? detailsOf([thrown], 'summary') : null;
     if (!isInDoubt && !isUnusable && hasRetry(deployments.loadedModel(task.deploymentId), task)) {
@@ -347,7 +345,7 @@ export class RegisteredWorker implements Service {
       const askedMs = cause instanceof RetryableError ? delayMsOf(cause.retryAfter) : null;
       const minDelayMs = this.#allowedDelayMs(lock, askedMs ?? 0);
       const refusal = await this.#settle(lock, () =>
-        tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs, ...doubt }),
+        tasks.failCall(lock, { code: codeOf(cause), message, minDelayMs, ...doubtOf(cause) }),
       );
       if (refusal !== null) throw asError(refusal);
       return;
@@ -355,8 +353,6 @@ export class RegisteredWorker implements Service {
     await this.#fail(lock, {
       errorMessage: message,
       ...(details !== null && { errorDetails: details }),
-      ...doubt,
-      ...(isInDoubt && { outcome: 'unknown' }),
       ...(isUnusable && { retryable: false }),
       ...((cause instanceof RetryableError || cause instanceof NonRetryableError) && {
         ...(cause.details !== null && { errorDetails: cause.details }),
@@ -437,12 +433,11 @@ export function abortIfGone(work: AbortController, refusal: unknown): boolean {
   return why !== undefined;
 }
 
-/** Says why a function that has thrown may have had its effect all the same. */
-function doubtOf(thrown: unknown): { readonly doubt?: Doubt } {
+/** A function that has thrown may have had its effect, unless its error says otherwise. */
+function doubtOf(thrown: unknown): { readonly isInDoubt?: true } {
   const outcome =
     thrown instanceof RetryableError || thrown instanceof NonRetryableError ? thrown.outcome : null;
-  if (outcome === 'failed' || outcome === 'not_started') return {};
-  return { doubt: outcome === 'unknown' || isUnanswered(thrown) ? 'unanswered' : 'unstated' };
+  return outcome === 'failed' || outcome === 'not_started' ? {} : { isInDoubt: true };
 }
 
 function isInterrupted({ policy }: LockedTask, signal: AbortSignal): boolean {

@@ -25,6 +25,8 @@ export type {
   MoveJobOptions,
   Replace,
   Retry,
+  RevealedInstance,
+  RevealOptions,
   Run,
   RunPage,
   Schedule,

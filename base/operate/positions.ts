@@ -27,6 +27,7 @@ export interface InstanceTree extends DeployedProcess {
   readonly waits: readonly {
     readonly tokenId: number | null;
     readonly idempotencyKey?: string | undefined;
+    readonly incident?: string | undefined;
   }[];
 }
 
@@ -58,11 +59,13 @@ interface Work {
   readonly idempotencyKey: string;
 }
 
-/** Returns the tokens that have failed, or that wait for a task or a delivery which is out of attempts. */
+/** Returns the tokens that have failed, or that wait for a call with an incident, as when its task or delivery is out of attempts. */
 export function stuckTokens({ tokens, waits }: InstanceTree, work: readonly Work[]): readonly Token[] {
   const keys = new Set(work.filter(({ state }) => state !== 'open').map((each) => each.idempotencyKey));
   const ids = new Set(
-    waits.filter((wait) => keys.has(wait.idempotencyKey ?? '')).map((wait) => wait.tokenId),
+    waits
+      .filter((wait) => wait.incident !== undefined || keys.has(wait.idempotencyKey ?? ''))
+      .map((wait) => wait.tokenId),
   );
   return tokens.filter(({ id, state }) => state === 'failed' || ids.has(id));
 }

@@ -30,14 +30,14 @@ export interface Build {
   readonly settings: Settings;
   readonly launch: Launch;
   readonly features: Readonly<
-    Record<'auth' | 'channels' | 'encrypted' | 'gated' | 'packed', number | undefined>
+    Record<'auth' | 'channels' | 'encrypted' | 'gated' | 'packed' | 'secret', number | undefined>
   >;
 }
 
 export function parseBuild(text: string, pollingPeer: string, workers: number): Build {
   const [checkout = '', ...words] = text.split(' ');
   const pairs = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
-  const { auth, channels, encrypted, gated, jobs, packed, processes, python, sdk, ...overrides } =
+  const { auth, channels, encrypted, gated, jobs, packed, processes, python, sdk, secret, ...overrides } =
     Object.fromEntries(
       pairs.map(([key = '', value = '']) => [key, value === '0' ? 0 : wholeNumber(value, key)] as const),
     );
@@ -46,6 +46,7 @@ export function parseBuild(text: string, pollingPeer: string, workers: number): 
   const sdkPeer = Object.entries(sdkFlags).find(([, flag]) => flag === 1)?.[0];
   if (sdkPeer !== undefined && (auth ?? channels) !== undefined)
     throw new Error('sdk=1, jobs=1 and python=1 take neither auth nor channels');
+  if (sdkPeer === undefined && secret !== undefined) throw new Error('secret=1 needs sdk=1 or python=1');
   const peer = QUEUES.includes(checkout) ? checkout : (sdkPeer ?? pollingPeer);
   return {
     peer,
@@ -60,7 +61,7 @@ export function parseBuild(text: string, pollingPeer: string, workers: number): 
       nodeOptions: words.filter((word) => word.startsWith('-')),
       serveFlags: processes === undefined ? [] : ['--processes', String(processes)],
     },
-    features: { auth, channels, encrypted, gated, packed },
+    features: { auth, channels, encrypted, gated, packed, secret },
   };
 }
 
@@ -68,7 +69,7 @@ export async function startBuild(
   { peer, launch, features }: Build,
   databaseUrl: string,
 ): Promise<EngineProcess> {
-  const { auth, channels, encrypted, gated, packed } = features;
+  const { auth, channels, encrypted, gated, packed, secret } = features;
   const keys = `bench:${randomBytes(32).toString('base64')}`;
   const isProject = SDK_PEERS.includes(peer);
   const env = {
@@ -80,7 +81,7 @@ export async function startBuild(
     ...(auth === 1 ? AUTH_REQUIRED : {}),
   };
   const engine = await startEngine(env, launch);
-  if (isProject) await deployProject(engine, launch.checkout);
+  if (isProject) await deployProject(engine, launch.checkout, secret === 1);
   else if (channels === undefined) await deploy(engine);
   else await deployCopies(engine, channels);
   if (gated !== undefined) {

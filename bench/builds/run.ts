@@ -20,6 +20,7 @@ Its argument may also hold options of Node and settings of peers/settings.ts, as
   fiveCallBytes=50000  an order has that size and goes to five calls; with readBody=1, each reads all of it.
                        Large orders end in waves, so add maxOpen=64 and --slice-ms 2000
   channels=1000        the orders go to so many processes, each with its own pull channel
+  secret=1             the amount of a new project's order is sensitive
   encrypted=1          the engine encrypts its payloads
   packed=1             the engine packs snapshots and histories
   auth=1               the engine requires authentication

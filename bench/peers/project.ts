@@ -1,5 +1,5 @@
 /** The package and the SDK options of a new project. They come from the templates of `sutra create --typescript`. */
-import { cp, readFile, writeFile } from 'node:fs/promises';
+import { appendFile, cp, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { temporaryFolder } from '../harness/cleanup.ts';
@@ -48,9 +48,16 @@ export function projectSettings(checkout = root): Environment {
   return { SUTRA_CONFIG: resolve(checkout, 'cli/templates/typescript/sutra.yaml.tmpl') };
 }
 
-export async function deployProject(engine: EngineProcess, checkout?: string): Promise<void> {
+/** @param hasSecret the amount is sensitive in both flows, so that each call's request holds a secret and its result is marked */
+export async function deployProject(
+  engine: EngineProcess,
+  checkout?: string,
+  hasSecret = false,
+): Promise<void> {
   const folder = await temporaryFolder();
   await writeProject(folder, checkout);
+  if (hasSecret)
+    await appendFile(join(folder, 'flows/five-calls.yaml'), 'variables: { amount: { sensitive: true } }\n');
   await deploy(engine, folder);
 }
 

@@ -21,7 +21,7 @@ export const pullCodes = {
     meaning:
       'The task was withdrawn: its instance ended, timed out, was cancelled or moved on, or an operator discarded it.',
     remedy:
-      'Nothing was changed. The worker stops, as attributes.cancelRequested says, and undoes what it can; nobody waits for the result.',
+      'Nothing was changed. The worker stops, as attributes.cancelRequested says, and undoes what it can. It still reports how the work has ended, because a guarded call waits for that.',
   },
   'SUTRA.EXTERNAL_TASK.LOCK_LOST': {
     httpStatus: 409,
@@ -55,9 +55,9 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'An incident: a task with effect: once lost its lock, failed with an unknown outcome, or returned an invalid result. Its effect may have happened.',
+      'An incident: a task may have had its effect, and gets no further attempt, because it has effect: once, or its guarded call has timed out or is out of attempts. A retry of many refuses such a task with effect: once with this code.',
     remedy:
-      'Look the idempotency key up at the target. If the effect happened, record its result (`sutra task resolve <id>`). If not, retry the task (`sutra task retry <id>`).',
+      'Look the idempotency key up at the target. If the effect happened, record its result (`sutra task resolve <id>`). If not, retry the task (`sutra task retry <id>`), or throw an error that its flow handles (`sutra task resolve <id> --error-code <code>`).',
   },
   'SUTRA.EXTERNAL_TASK.SECRET_OUTPUT': {
     httpStatus: 422,
@@ -90,7 +90,7 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      "The contract of the task's channel rules the change out: other retries, an unlock without the token, or discarding a task that has suspended its instance.",
+      "The contract of the task's channel rules the change out: other retries, an unlock without the token, or discarding a task that belongs to a guarded call or has suspended its instance.",
     remedy:
       'Nothing was changed. Retry a task that is out of attempts (`sutra task retry <id>`), or record its result (`sutra task resolve <id>`).',
   },

@@ -232,7 +232,7 @@ export class TaskService {
     const { database, meter } = this.#options;
     const claimant = claimantOf(lock);
     const held = await storeNote(this.#options, claimant, { json: note, form: 'value' }, (stored) =>
-      noteProgress(database, claimant, stored.json, stored.onlyDeploymentIds),
+      noteProgress(database, claimant, stored.json, stored.secretDeploymentIds),
     );
     meter.add('sutra_task_progress_total', 1);
     return held;
@@ -340,12 +340,12 @@ export class TaskService {
 
   /**
    * Gives a terminal task new retries. With null, it gets the operator's default number, but at least one.
-   * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL
+   * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL; OUTCOME_UNKNOWN with `keepsDoubt`
    */
   async rearm(
     taskId: string,
     requestedRetries: number | null,
-    generation: number | null = null,
+    keepsDoubt = false,
   ): Promise<TaskPlace & { readonly retries: number }> {
     const { database, calls, dispatcher, settings, log } = this.#options;
     const retries = requestedRetries ?? Math.max(settings.retries, 1);
@@ -353,7 +353,7 @@ export class TaskService {
       channel,
       instanceId,
       deploymentId = '',
-    } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries, generation }));
+    } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries, keepsDoubt }));
     // A terminal task does not keep its deployment from retiring. If this fails, the retention sweep reopens it.
     if (dispatcher.queueOf({ channel, deploymentId }) === undefined)
       await reopenDeployments(database).catch(() => []);
@@ -366,9 +366,9 @@ export class TaskService {
    * Replaces a terminal task by a new one, whose input is evaluated again.
    * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED, NOT_TERMINAL, REPLAY_FORBIDDEN, NOT_A_CALL, COMPLETION_REJECTED
    */
-  async renew(taskId: string, actor: string | null): Promise<TaskPlace> {
+  async renew(taskId: string, actor: string | null, keepsDoubt = false): Promise<TaskPlace> {
     const { channel, instanceId } = await this.#options.calls.call(
-      byNoWorker(taskId, { kind: 'renew', actor }),
+      byNoWorker(taskId, { kind: 'renew', actor, keepsDoubt }),
     );
     this.#options.log.info('external-task.renewed', { taskId });
     return { channel, instanceId };
@@ -396,11 +396,14 @@ export class TaskService {
       discardTask(connection, taskId),
     );
     if (discarded === null) {
-      const { task } = await this.#explain(taskId);
+      const { task, refusal } = await explainTask(this.#options.database, { taskId });
+      if (task === undefined && refusal !== null) throw refusal;
+      const cause =
+        task?.policy.isUndoable === true ? 'belongs to a guarded call' : 'has suspended its instance';
       const why =
         task?.terms.isStep === true
           ? 'is a step of a run; cancel the step instead'
-          : 'has suspended its instance; retry or resolve it, or move or cancel the instance';
+          : `${cause}; retry or resolve it once it is out of attempts, or move or cancel the instance`;
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
     }
     this.#options.log.info('external-task.discarded', { taskId });
@@ -464,7 +467,7 @@ function failureCall(failure: Failure): TaskCall {
     message,
     details,
     outcome,
-    doubt: failure.doubt,
+    hasResultAfterStop: failure.hasResultAfterStop,
     variables: failure.variables,
     retries,
     isOfInput: failure.retryable === false,

@@ -5,7 +5,6 @@ import { postKeepingDoubt } from './changes.ts';
 import {
   deadLetterColumns,
   deliveryColumns,
-  effectOf,
   instanceColumns,
   messageColumns,
   taskColumns,
@@ -40,18 +39,19 @@ export const openInstances: Selection = {
 
 const retryTask: ChangeCommand = {
   name: 'task retry',
-  description: 'Give new attempts to tasks that are out of attempts, so that workers fetch them again.',
+  description:
+    'Give new attempts to tasks that are out of attempts, so that workers fetch them again. One with effect: once that may have had its effect is retried only by its id.',
   noun: 'task',
   idField: 'taskId',
-  send: (client, id, { retries, newInput }) =>
-    newInput === true
-      ? client.post(`/admin/external-tasks/${id}/renew`)
-      : client.post(`/admin/external-tasks/${id}/retries`, retries === undefined ? undefined : { retries }),
+  prepare: (_, ids, options) => Promise.resolve({ ...options, endsDoubt: ids.length > 0 }),
+  send: (client, id, { retries, newInput, endsDoubt }) => {
+    const path = `/admin/external-tasks/${id}/${newInput === true ? 'renew' : 'retries'}`;
+    const body = retries === undefined ? undefined : { retries };
+    return endsDoubt === true ? client.post(path, body) : postKeepingDoubt(client, path, body);
+  },
   found: {
     route: taskList,
     state: { state: 'failed' },
-    // A task with `effect: once` may have had its effect, and a bulk retry after an outage would repeat it.
-    isMeant: (task, options) => effectOf(task) !== 'once' || options['includeOnce'] === true,
     filters: filtersOf(lists.tasks, 'state', 'locked'),
     columns: taskColumns,
   },
@@ -59,14 +59,11 @@ const retryTask: ChangeCommand = {
 const retryDelivery: ChangeCommand = {
   name: 'delivery retry',
   description:
-    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now; under effect: once, only with --failing. One whose key has expired is retried only by its id.',
+    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now; under effect: once, only with --failing. One that could do its work twice is retried only by its id.',
   noun: 'delivery',
   idField: 'deliveryId',
   // A delivery can fall into doubt between its listing and its retry.
-  prepare: (_, ids, options) => {
-    const endsDoubt = ids.length > 0 || (options['includeOnce'] === true && options['failing'] !== true);
-    return Promise.resolve({ ...options, endsDoubt });
-  },
+  prepare: (_, ids, options) => Promise.resolve({ ...options, endsDoubt: ids.length > 0 }),
   send: (client, id, { newInput, endsDoubt }) => {
     const path = `/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`;
     return newInput === true || endsDoubt === true ? client.post(path) : postKeepingDoubt(client, path);
@@ -75,10 +72,7 @@ const retryDelivery: ChangeCommand = {
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
-    // With --include-once, a retry would also allow a changed address.
-    isMeant: ({ state, effect, isKeyExpired, isAddressChanged }, { includeOnce }) =>
-      isKeyExpired !== true &&
-      (includeOnce === true ? isAddressChanged !== true : effect !== 'once' || state === 'open'),
+    isMeant: ({ isKeyExpired }) => isKeyExpired !== true,
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },
@@ -120,33 +114,31 @@ const discardMessage: ChangeCommand = {
 };
 const cancel: ChangeCommand = {
   name: 'instance cancel',
-  description: 'End instances where they are; their tasks, timers and deliveries are removed.',
+  description: 'Stop instances, run their undo steps, and end them when their calls are settled.',
   noun: 'instance',
   idField: 'instanceId',
-  send: (client, id, { reason, compensate }) =>
+  send: (client, id, { reason, abandon }) =>
     client.post(
       `/sutra/instances/${id}/cancel`,
-      (reason ?? compensate) === undefined ? undefined : { reason, compensate },
+      (reason ?? abandon) === undefined ? undefined : { reason, abandon },
     ),
-  operation: ({ compensate }) => ({ action: 'cancel', compensate }),
-  previewFor: ({ compensate, reason }) =>
-    compensate === true
-      ? {
-          send: (client, id) =>
-            client.post(`/sutra/instances/${id}/cancel`, { reason, compensate, dryRun: true }),
-          format: (results, width) => formatPreviews('cancel', results, width),
-          verb: 'cancelled',
-        }
-      : null,
-  noteOf: ({ compensate }, results) =>
-    compensate === true && results.some(({ answer }) => answer?.['status'] === 'running')
-      ? 'An instance that is still running ends when its undo steps are done.'
+  operation: ({ abandon }) => ({ action: 'cancel', abandon }),
+  previewOfNamed: {
+    send: (client, id, { reason, abandon }) =>
+      client.post(`/sutra/instances/${id}/cancel`, { reason, abandon, dryRun: true }),
+    format: (results, width) => formatPreviews('cancel', results, width),
+    verb: 'cancelled',
+  },
+  noteOf: (_, results) =>
+    results.some(({ answer }) => answer?.['status'] === 'running')
+      ? 'An instance that is still running ends when its undo steps are done and its calls are settled.'
       : null,
   found: openInstances,
 };
 const discardTask: ChangeCommand = {
   name: 'task discard',
-  description: 'Remove tasks permanently, whatever their state; their instances keep waiting.',
+  description:
+    'Remove tasks permanently; their instances keep waiting. The task of a guarded call is refused.',
   noun: 'task',
   idField: 'taskId',
   send: (client, id) => client.delete(`/admin/external-tasks/${id}`),
@@ -154,7 +146,7 @@ const discardTask: ChangeCommand = {
 const discardDelivery: ChangeCommand = {
   name: 'delivery discard',
   description:
-    'Permanently remove deliveries that are out of attempts; an instance that waits for an answer keeps waiting.',
+    'Permanently remove sends that are out of attempts. The request of a call is refused: retry or resolve it.',
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.delete(`/admin/deliveries/${id}`),
@@ -169,23 +161,15 @@ export function changeCommands(): readonly Command[] {
           '--new-input',
           'replace each task by one with an input from the current variables, and a new idempotency key',
         ).conflicts('retries'),
-      )
-      .option(
-        '--include-once',
-        'let a filter find tasks with effect: once too; it leaves them out otherwise',
       ),
-    changeCommand(retryDelivery)
-      .option(
-        '--new-input',
-        'replace the request of each call by one from the current variables and model, with a new idempotency key',
-      )
-      .option(
-        '--include-once',
-        'let a filter find deliveries with effect: once too; it leaves them out otherwise',
-      ),
+    changeCommand(retryDelivery).option(
+      '--new-input',
+      'replace the request of each call by one from the current variables and model, with a new idempotency key',
+    ),
     changeCommand(retryDeadLetter),
     changeCommand(cancel)
-      .option('--compensate', 'first run the undo steps of finished work, then end')
+      .option('--abandon', 'end at once, and name the undo steps and unsettled calls that this leaves')
+      .addOption(new Option('--compensate').conflicts('abandon').hideHelp())
       .option('--reason <text>', 'the reason, which the history records'),
     changeCommand(discardTask),
     changeCommand(discardDelivery),

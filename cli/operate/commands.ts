@@ -20,9 +20,14 @@ import { repairCommands } from './repair-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
-import { deadLetterCommand, holdCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import {
+  deadLetterCommand,
+  holdCommand,
+  instanceCommand,
+  revealCommand,
+  taskCommand,
+} from './show-commands.ts';
 import { tenantListCommand } from './tenants/list-command.ts';
-import { oldTextsCommand } from './tenants/old-texts-command.ts';
 import { tenantRemovalCommands } from './tenants/removal-commands.ts';
 import {
   fireTimerCommand,
@@ -40,6 +45,7 @@ function operateCommands(): readonly Command[] {
     instanceCommand(),
     timingsCommand(),
     explainCommand(),
+    revealCommand(),
     taskCommand(),
     deadLetterCommand(),
     holdCommand(),
@@ -56,7 +62,6 @@ function operateCommands(): readonly Command[] {
     ...changeCommands(),
     ...eraseCommands(),
     ...tenantRemovalCommands(),
-    oldTextsCommand(),
     ...operationCommands(),
     ...userTaskCommands(),
     ...runCommands(),

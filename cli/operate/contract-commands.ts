@@ -72,33 +72,43 @@ function resolveCommand(noun: keyof typeof RESOLVED): Command {
   });
 }
 
-interface ResolveCallOptions extends OperateOptions, Pick<ResolveOptions, 'reason'> {
+interface ResolveCallOptions extends OperateOptions, Pick<ResolveOptions, 'reason' | 'result'> {
+  readonly notDone?: true;
   readonly undo?: ResolveOptions['result'];
   readonly letGo?: true;
 }
 
+const DECISIONS = [
+  { option: 'result', action: 'done', outcome: 'was recorded as done' },
+  { option: 'notDone', action: 'not-done', outcome: 'was recorded as not done' },
+  { option: 'undo', action: 'undo', outcome: 'is to be undone' },
+  { option: 'letGo', action: 'let-go', outcome: 'was let go' },
+] as const;
+
 function resolveCallCommand(): Command {
-  const command = operateCommand('instance resolve')
-    .description('Undo an interrupted call whose outcome is unknown, or let it go.')
+  const command: Command = operateCommand('instance resolve')
+    .description('Settle a call whose outcome is unknown, with what you found at its target.')
     .argument('<id>', 'the instance', uuid)
     .argument('<call>', 'the number of the call, from the incident or `sutra instance show`')
-    .addOption(
-      new Option('--undo <json>', 'it had its effect: undo it with this result')
-        .argParser(resultOf)
-        .conflicts('letGo'),
+    .option(
+      '--result <json>',
+      'a call that still waits was done: its flow goes on with this result',
+      resultOf,
     )
-    .option('--let-go', 'there is nothing to undo, or you have undone it yourself')
+    .option('--not-done', 'a call that still waits had no effect: it times out')
+    .option('--undo <json>', 'an interrupted call had its effect: undo it with this result', resultOf)
+    .option('--let-go', 'an interrupted call needs no undoing, or you have undone it yourself')
     .option('--reason <text>', 'the reason, which the history records');
   return command.action((id: string, call: string, options: ResolveCallOptions) => {
-    const { undo, letGo, reason } = options;
-    if (undo === undefined && letGo === undefined) command.error('error: give --undo or --let-go');
-    const body = { action: undo ? 'undo' : 'let-go', ...undo, reason };
+    const [decision, other] = DECISIONS.filter(({ option }) => options[option] !== undefined);
+    if (decision === undefined || other !== undefined)
+      command.error('error: give one of --result, --not-done, --undo and --let-go');
+    const body = { action: decision.action, ...(options.result ?? options.undo), reason: options.reason };
     const path = `/admin/instances/${id}/interrupted-calls/${encodeURIComponent(call)}/resolve`;
-    const outcome = `${id}  call ${call} ${undo ? 'is to be undone' : 'was let go'}`;
     return runAndShow(
       options,
       (client) => client.post(path, body),
-      () => outcome,
+      () => `${id}  call ${call} ${decision.outcome}`,
     );
   });
 }

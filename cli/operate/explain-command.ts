@@ -1,5 +1,6 @@
 /** `sutra instance explain` shows the inputs, matched rules and outputs of an instance's decisions. */
 import type { Command } from 'commander';
+import { hiddenReason } from '../../base/operate/hidden-words.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
@@ -52,7 +53,9 @@ function resultOf(decision: Row): string {
   if (decision['isOmitted'] === true)
     return 'not kept: the record is larger than sutra.history.max-payload-bytes, or the deployment is older than release 0.3.0';
   const withheld = stringField(decision, 'withheld');
-  return withheld === null ? valueOf(decision) : `withheld, with the rules, because ${withheld} is sensitive`;
+  return withheld === null
+    ? valueOf(decision)
+    : `withheld, with the rules, because ${hiddenReason(withheld)}`;
 }
 
 function stepFact(step: Row): Fact {

@@ -27,8 +27,8 @@ interface MoveOptions extends ChangeOptions {
   readonly variables?: Row;
 }
 
-function fieldsOf({ from, to, token, variables: written }: ChangeOptions): Row {
-  return { moves: [{ from, to, tokenId: token }], variables: written };
+function fieldsOf({ from, to, token, variables: written, abandon }: ChangeOptions): Row {
+  return { moves: [{ from, to, tokenId: token }], variables: written, abandon };
 }
 
 const move: ChangeCommand = {
@@ -50,6 +50,10 @@ export function moveCommand(): Command {
     .requiredOption('--to <element>', 'the element at which it continues')
     .option('--token <number>', 'which token, when several are there', count)
     .option('--variables <json>', 'variables of the process that are written first', variables)
+    .option(
+      '--abandon',
+      'move even if that interrupts a call that can have its effect; nothing awaits or undoes it',
+    )
     .option('--reason <text>', 'the reason, which the history records');
   const refuse = (message: string): never => command.error(`error: ${message}`);
   return withSetOptions(command, move).action((id: string | undefined, options: MoveOptions) => {

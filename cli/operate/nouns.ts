@@ -15,6 +15,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       'attempts',
       'timings',
       'explain',
+      'reveal',
       'set',
       'retry',
       'fire-timer',
@@ -86,7 +87,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   tenant: {
     description: 'The customers or teams that share the database.',
-    verbs: ['list', 'remove', 'admit', 'withhold-old-texts'],
+    verbs: ['list', 'remove', 'admit'],
   },
   principal: {
     description: 'People and programs, with their roles and keys.',

@@ -60,8 +60,8 @@ export interface ChangeCommand {
   readonly noteLeft?: (client: EngineClient, options: ChangeOptions) => Promise<void>;
   /** With a preview, a dry run asks the engine what would happen to each item. Without one, it only lists the items. */
   readonly preview?: Preview;
-  /** Returns a preview that only some options have. A dry run with a filter still lists the items, and adds its warnings. */
-  readonly previewFor?: (options: ChangeOptions) => Preview | null;
+  /** This preview is for items that are named by their ids. A dry run with a filter lists the items, and adds its warnings. */
+  readonly previewOfNamed?: Preview;
   /** Completes the options with facts from the engine, before anything is changed. */
   readonly prepare?: (
     client: EngineClient,
@@ -105,8 +105,8 @@ export async function runChange(
   options: ChangeOptions,
   refuse: (message: string) => never,
 ): Promise<void> {
-  const preview = ids.length > 0 ? (command.previewFor?.(options) ?? null) : null;
-  const change = preview === null ? command : { ...command, preview };
+  const preview = ids.length > 0 ? command.previewOfNamed : undefined;
+  const change = preview === undefined ? command : { ...command, preview };
   const { found } = change;
   const isFiltered = found !== undefined && (options.all === true || hasFilter(found.filters, options));
   const saysWhich = options.dryRun === true && change.preview === undefined;
@@ -304,8 +304,8 @@ async function notePreviewWarnings(
   ids: readonly string[],
   options: ChangeOptions,
 ): Promise<void> {
-  const preview = change.previewFor?.(options) ?? null;
-  if (preview === null) return;
+  const preview = change.previewOfNamed;
+  if (preview === undefined) return;
   const results: ChangeResult[] = [];
   try {
     const concurrency = options.concurrency ?? DEFAULT_CONCURRENCY;

@@ -6,10 +6,11 @@ import * as lists from '../../base/operate/list-filters.ts';
 import { isObject } from '../../base/plain-data.ts';
 import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
-import type { EngineClient } from '../client/engine-client.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { formatJson } from '../decision-output.ts';
 import { changeCommand } from './change-commands.ts';
+import { postKeepingDoubt } from './changes.ts';
 import { executionColumns, runColumns, stepColumns, upgradeColumns } from './columns.ts';
 import {
   count,
@@ -209,7 +210,11 @@ function retryCommand(): Command {
   return operateCommand('job retry')
     .description('Give new attempts to the jobs of a run that are out of attempts, or to one job.')
     .argument('<id>', 'the run', uuid)
-    .argument('[step]', 'one of its jobs; a job with effect: once must be named', uuid)
+    .argument(
+      '[step]',
+      'one of its jobs; a job with effect: once that may have had its effect must be named',
+      uuid,
+    )
     .action((id: string, job: string | undefined, options: OperateOptions) =>
       runAndShow(
         options,
@@ -227,9 +232,13 @@ async function retryJobs(client: EngineClient, runId: string, stepId: string | u
   const tasks: Row[] = [];
   for (const job of jobs) {
     const id = shown(job, 'id');
-    if (stepId === undefined && rowOf(job, 'policy')?.['effect'] === 'once')
+    const path = `/admin/external-tasks/${id}/retries`;
+    try {
+      tasks.push(await (stepId === undefined ? postKeepingDoubt(client, path) : client.post(path)));
+    } catch (error) {
+      if (!(error instanceof Refusal && error.code === 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN')) throw error;
       note(`job ${id} may have had its effect; check that, then run: sutra job retry ${runId} ${id}`);
-    else tasks.push(await client.post(`/admin/external-tasks/${id}/retries`));
+    }
   }
   if (tasks.length === 0 || tasks.length < jobs.length) process.exitCode = EXIT_REFUSED;
   return { tasks };

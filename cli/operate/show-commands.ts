@@ -1,4 +1,4 @@
-/** Defines the verb `show` of instances, tasks, dead letters and the hold, which prints one item in full. */
+/** Defines the verb `show` of instances, tasks, dead letters and the hold, which prints one item in full, and `instance reveal`. */
 import { Option, type Command } from 'commander';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
@@ -11,6 +11,7 @@ import {
   print,
   printJson,
   runAgainstEngine,
+  runAndShow,
   terminalWidth,
   uuid,
   type OperateOptions,
@@ -18,7 +19,13 @@ import {
 import { formatDeadLetter } from './views/dead-letter-view.ts';
 import { formatEvent } from './views/event-view.ts';
 import { formatHold, holdAdvice } from './views/hold-view.ts';
-import { formatInstance, instanceAdvice } from './views/instance-view.ts';
+import {
+  formatInstance,
+  formatRevealed,
+  hiddenAdvice,
+  instanceAdvice,
+  taskAdvice,
+} from './views/instance-view.ts';
 import { formatSteps, printedStep, readSteps } from './views/steps-view.ts';
 import { formatTask } from './views/task-view.ts';
 import { formatTimeline } from './views/timeline.ts';
@@ -121,8 +128,12 @@ function show(
     note(`\n${count}earlier ${noun} of the history are not shown: --limit, --all`);
   }
   if (table !== null) print(`\n${table}`);
-  const advice = instance === null ? [] : instanceAdvice(instance);
-  if (advice.length > 0) note(`\nOnce the cause is gone:\n  ${advice.join('\n  ')}`);
+  for (const line of instance === null ? [] : hiddenAdvice(instance)) note(line);
+  if (instance !== null) noteAdvice(instanceAdvice(instance));
+}
+
+function noteAdvice(commands: readonly string[]): void {
+  if (commands.length > 0) note(`\nOnce the cause is gone:\n  ${commands.join('\n  ')}`);
 }
 
 async function noteMissingWorkers(client: EngineClient, instance: Row): Promise<void> {
@@ -201,6 +212,27 @@ async function readHistory(client: EngineClient, id: string, limit: number | nul
   return { entries, earlierCount };
 }
 
+interface RevealOptions extends OperateOptions {
+  readonly reason: string;
+  readonly partsAfter?: number;
+}
+
+export function revealCommand(): Command {
+  return operateCommand('instance reveal')
+    .description('Show the hidden variables and errors of an instance. It needs the role revealer.')
+    .argument('<id>', 'the instance', uuid)
+    .requiredOption('--reason <text>', 'why you need them; the audit log keeps it permanently')
+    .option('--parts-after <number>', 'the runs of parallel loops after this one', count)
+    .action((id: string, options: RevealOptions) => {
+      const { reason, partsAfter } = options;
+      return runAndShow(
+        options,
+        (client) => client.post(`/sutra/instances/${id}/reveal`, { reason, partsAfter }),
+        formatRevealed,
+      );
+    });
+}
+
 export function taskCommand(): Command {
   return operateCommand('task show')
     .description('Show one task with its input and its last error.')
@@ -213,8 +245,7 @@ export function taskCommand(): Command {
           return;
         }
         print(formatTask(task, client.nowMs, terminalWidth()));
-        if (stringField(task, 'state') === 'failed')
-          note(`\nOnce the cause is gone:\n  sutra task retry ${id}`);
+        if (stringField(task, 'state') === 'failed') noteAdvice(taskAdvice(task));
       }),
     );
 }
@@ -247,7 +278,7 @@ export function deadLetterCommand(): Command {
           return;
         }
         print(formatDeadLetter(letter, client.nowMs, terminalWidth()));
-        note(`\nOnce the cause is gone:\n  sutra dead-letter retry ${id}`);
+        noteAdvice([`sutra dead-letter retry ${id}`]);
       }),
     );
 }

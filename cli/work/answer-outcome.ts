@@ -66,7 +66,6 @@ function refusal(
   return failed(message, {
     details,
     ...(isFailureOutcome(outcome) ? { outcome } : {}),
-    ...(status === 504 && { isUnanswered: true }),
     isRetryable: status < 400 || status >= 500 || retryable4xx.has(status),
     retryAfterMs,
   });

@@ -49,9 +49,7 @@ function stopFailure(
     case null:
       return null;
     case 'timeout':
-      return failed(`the command did not end within ${timeout ?? 'its time'} and was stopped`, {
-        isUnanswered: true,
-      });
+      return failed(`the command did not end within ${timeout ?? 'its time'} and was stopped`);
     case 'output':
       return failed(`the command wrote more than ${String(maxOutputBytes)} bytes and was stopped`);
     case 'aborted':

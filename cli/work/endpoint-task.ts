@@ -39,16 +39,12 @@ export function endpointTask({
       });
     } catch (error) {
       if (timeoutMs !== null && timeout?.aborted === true && !signal.aborted) {
-        return failed(`${endpoint} did not answer within ${formatDuration(timeoutMs)}`, {
-          isUnanswered: true,
-        });
+        return failed(`${endpoint} did not answer within ${formatDuration(timeoutMs)}`);
       }
       const reason = error instanceof Error && 'code' in error ? String(error.code) : String(error);
       return failed(
         `${endpoint} did not answer: ${reason}`,
-        NOT_CONNECTED.has(reason)
-          ? { outcome: 'not_started', usesAttempt: !waitsForEndpoint }
-          : { isUnanswered: true },
+        NOT_CONNECTED.has(reason) ? { outcome: 'not_started', usesAttempt: !waitsForEndpoint } : {},
       );
     }
   };

@@ -84,11 +84,7 @@ function resultOrThrow(outcome: Outcome): TaskResult | undefined {
       throw new BpmnError(outcome.code, outcome.variables, outcome.message ?? undefined);
     case 'failed': {
       const { message, details, isRetryable, retryAfterMs, usesAttempt = true } = outcome;
-      const known = {
-        ...(outcome.outcome !== undefined && { outcome: outcome.outcome }),
-        // The SDK tells the engine of a request without an answer by the cause of the failure.
-        ...(outcome.isUnanswered === true && { cause: new DOMException(message, 'TimeoutError') }),
-      };
+      const known = outcome.outcome === undefined ? {} : { outcome: outcome.outcome };
       if (!isRetryable) throw new NonRetryableError(message, { details, ...known });
       const retryAfter = retryAfterMs === null ? {} : { retryAfter: formatDuration(retryAfterMs) };
       throw new RetryableError(message, { details, usesAttempt, ...known, ...retryAfter });

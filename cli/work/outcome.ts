@@ -35,8 +35,6 @@ export interface Failed {
   readonly retryAfterMs: number | null;
   /** This says whether the work had an effect. It is absent if that is unknown. */
   readonly outcome?: FailureOutcome;
-  /** The program ran out of time or its connection broke, so it may have done the work. */
-  readonly isUnanswered?: boolean;
 }
 
 export function isFailureOutcome(value: unknown): value is FailureOutcome {

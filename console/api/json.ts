@@ -1,4 +1,5 @@
 /** Reads and writes JSON without losing digits. The engine's numbers have up to 34 digits, and JavaScript's have about 15. */
+import { withheldCauseIn } from '../../base/operate/hidden-words.ts';
 
 interface RawJson {
   rawJSON?: (text: string) => unknown;
@@ -26,7 +27,7 @@ export function exactTextOf(value: unknown): string | null {
 
 /** Whether the engine has hidden a sensitive part of the value. Sending such a value back would overwrite that part. */
 export function hasWithheldPart(value: unknown): boolean {
-  return /\{"withheld":|\[withheld\]/.test(JSON.stringify(value ?? null));
+  return withheldCauseIn(value) !== null || JSON.stringify(value ?? null).includes('[withheld]');
 }
 
 export function formatJson(value: unknown): string {

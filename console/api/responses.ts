@@ -3,7 +3,7 @@ import type * as api from './generated/schemas.ts';
 
 /** An instance with this failure code continues when its task is retried, or when the task's result is recorded. */
 export const SUSPENDED = 'SUTRA.CORE.SUSPENDED';
-/** An administrator has stopped the instance. It can only be cancelled. */
+/** An administrator has stopped the instance. It can only be abandoned. */
 export const BLOCKED = 'SUTRA.CORE.BLOCKED';
 
 export type Variables = Readonly<Record<string, unknown>>;
@@ -31,7 +31,7 @@ export type ConnectionList = api.ConnectionList;
 export type Failure = NonNullable<Instance['failure']>;
 export type Instance = api.Instance;
 export type Token = InstanceDetail['tokens'][number];
-export type VariableScope = Pick<InstanceDetail, 'variables' | 'hiddenVariables'>;
+export type RevealedInstance = api.RevealedInstance;
 export type Wait = api.Wait;
 export type InstanceDetail = api.InstanceDetail;
 export type InterruptedCall = NonNullable<InstanceDetail['interruptedCalls']>[number];

@@ -14,6 +14,7 @@ export type Permission =
   | 'messages:send'
   | 'instances:write'
   | 'operate'
+  | 'reveal'
   | 'deploy'
   | 'admin';
 

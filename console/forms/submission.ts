@@ -3,7 +3,7 @@
  * numbers, leave out a list without rows, keep files in the browser, and forget which row is which.
  */
 import { isObject } from '../../base/plain-data.ts';
-import { exactTextOf, hasWithheldPart, parseJson } from '../api/json.ts';
+import { exactTextOf, parseJson } from '../api/json.ts';
 import {
   fieldsOf,
   isList,
@@ -122,21 +122,28 @@ function untouched({ variables, initial, data }: FilledForm, path: Path): { orig
   return { original: valueAt(variables, before) };
 }
 
-/** A field that could not show its variable, and that the person has left alone, must not overwrite it. */
+/**
+ * A field that could not show its variable, and that the person has left alone, must not overwrite it. Only a task of an earlier
+ * release withholds what its form names.
+ */
 function isUnseen(form: FilledForm, field: Component, path: Path): boolean {
   const rowIndex = path.findIndex((part) => typeof part === 'number');
   const whole = rowIndex === -1 ? path : path.slice(0, rowIndex);
-  const isWithheld = whole.some(
-    (_, index) => valueAt(form.variables, [...whole.slice(0, index + 1), 'withheld']) !== undefined,
-  );
-  if (isWithheld || form.hiddenVariables.includes(String(path[0])))
+  const nearest = whole
+    .map((_, index) => valueAt(form.variables, whole.slice(0, index + 1)))
+    .findLast((each) => each !== undefined);
+  if (isWithheld(nearest) || form.hiddenVariables.includes(String(path[0])))
     return isSame(valueAt(form.initial, whole), valueAt(form.data, whole));
   const [left, value] = [untouched(form, path), valueAt(form.data, path)];
   if (left === null) return false;
   if (isList(field)) return isSame(value, []) && !Array.isArray(left.original);
-  if (hasWithheldPart(left.original)) return true;
+  if (isWithheld(left.original)) return true;
   const isBlank = (each: unknown): boolean => (each ?? '') === '';
   return isBlank(value) && !isBlank(left.original);
+}
+
+function isWithheld(value: unknown): boolean {
+  return valueAt(value, ['withheld']) !== undefined;
 }
 
 function exactValue(form: FilledForm, field: Component, path: Path): unknown {

@@ -30,10 +30,10 @@ const OUTCOMES = [
   ['pending', 'Pending'],
 ] as const;
 
-const titleOf = ({ action, matched, compensate, filter }: Operation): string =>
+const titleOf = ({ action, matched, abandon, filter }: Operation): string =>
   action === 'remove-tenant'
     ? `Remove the tenant ${String(filter['tenant'])}`
-    : `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}${compensate === true ? ' with compensation' : ''}`;
+    : `${action === 'erase' ? 'Erase' : ACTION_LABELS[action]} ${plural(matched, 'instance')}${abandon === true ? ', and abandon their work' : ''}`;
 
 export function filterText(filter: Readonly<Record<string, unknown>>): string {
   const parts = Object.entries(filter).map(([key, value]) => `${key} = ${String(value)}`);

@@ -13,7 +13,7 @@ import { PagedTable, Table } from '../components/table.tsx';
 import { Status, Time } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
 
-const ROLES = ['viewer', 'operator', 'user', 'producer', 'worker', 'deployer', 'admin'];
+const ROLES = ['viewer', 'operator', 'user', 'producer', 'worker', 'deployer', 'revealer', 'admin'];
 
 function listOf(text: string | undefined): string[] {
   return (text ?? '')

@@ -29,11 +29,11 @@ type OtherGroup = IncidentGroup & { kind: OtherKind };
 const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (incident: Incident) => string]>> =
   {
     'task-terminal': [
-      'Each task gets new attempts, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
-      ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
+      'Each task gets new attempts, and workers run it again. If an earlier attempt had its effect, that may happen twice, so the engine leaves out such a task with effect: once.',
+      ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries?keepDoubt=true`,
     ],
     'delivery-poisoned': [
-      'Each delivery is sent again, with the same idempotency key.',
+      'Each delivery is sent again, with the same idempotency key. The engine leaves out one with effect: once that may have had its effect.',
       ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue?keepDoubt=true`,
     ],
     'dead-letter': [
@@ -42,16 +42,8 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
     ],
   };
 
-/** These codes get no bulk retry. An unknown outcome needs a person's check, and a retry does not end a suspension or a block. */
-const ONE_BY_ONE = new Set([
-  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
-  'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
-  'SUTRA.CALL.OUTCOME_UNKNOWN',
-  'SUTRA.OUTBOX.KEY_EXPIRED',
-  'SUTRA.OUTBOX.ADDRESS_CHANGED',
-  SUSPENDED,
-  BLOCKED,
-]);
+/** A bulk retry ends no incident with these codes. For any other, the engine decides which work it may repeat. */
+const ONE_BY_ONE = new Set(['SUTRA.OUTBOX.KEY_EXPIRED', 'SUTRA.OUTBOX.ADDRESS_CHANGED', SUSPENDED, BLOCKED]);
 
 interface Progress {
   total: number;

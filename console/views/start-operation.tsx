@@ -75,7 +75,7 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
       {children}
       <p>
         {action === 'cancel'
-          ? cancelEffect('Each instance', Object.hasOwn(request ?? {}, 'compensate'))
+          ? cancelEffect('Each instance', Object.hasOwn(request ?? {}, 'abandon'))
           : EFFECTS[action]}
       </p>
       <Field label="Reason" name="reason" hint="Optional. It goes into the history of each instance." />
@@ -136,7 +136,7 @@ function Choice(
 ) {
   const { actions, filter, deploymentId, onClose } = props;
   const [action, setAction] = useState(actions[0] ?? 'cancel');
-  const [compensates, setCompensates] = useState(false);
+  const [abandons, setAbandons] = useState(false);
   const elements = useDiagram(deploymentId, String(filter['processId'] ?? '')).data?.elements;
   const own = useApi<Deployment>(
     deploymentId === undefined ? null : path`/sutra/deployments/${deploymentId}`,
@@ -150,8 +150,8 @@ function Choice(
     retry: {},
     rerun: rerun.fields.includeUntil === undefined ? { ...rerun, fields: UNCONFIRMED } : rerun,
     cancel: {
-      fields: cancelFields(compensates),
-      children: <CancelChoice compensates={compensates} onChange={setCompensates} />,
+      fields: cancelFields(abandons),
+      children: <CancelChoice abandons={abandons} onChange={setAbandons} />,
     },
     migrate: lacking ?? migrate,
     move: lacking ?? move,

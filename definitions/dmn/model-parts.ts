@@ -1,4 +1,4 @@
-/** Searches a parsed decision model: for the logic at a recorded place, and for the text of all its expressions. */
+/** Searches a parsed decision model for the logic at a recorded place. */
 import type { Place } from '../../base/engine-error.ts';
 import type { BoxedExpression, DmnModel } from './model.ts';
 
@@ -40,17 +40,4 @@ export function logicsOf(model: DmnModel): ReadonlyMap<string, NamedLogic> {
   }
   logics.set(model, found);
   return found;
-}
-
-const texts = new WeakMap<readonly DmnModel[], string>();
-
-/** All expressions of the models as one text, in lower case and without blanks. */
-export function expressionText(models: readonly DmnModel[]): string {
-  const known = texts.get(models);
-  if (known !== undefined) return known;
-  const all = new Set<unknown>();
-  for (const node of objectsIn(models)) if ('placeAt' in node && 'text' in node) all.add(node.text);
-  const text = [...all].join(';').toLowerCase().replace(/\s+/g, '');
-  texts.set(models, text);
-  return text;
 }

@@ -4,8 +4,8 @@ import type { Decision } from './decisions.ts';
 import type { DmnModel } from './model.ts';
 
 const textsOfModels = new WeakMap<DmnModel, string>();
-const callsOfDecisions = new WeakMap<Decision, Map<string, boolean>>();
 const fieldsOfDecisions = new WeakMap<Decision, readonly string[]>();
+const packedTexts = new WeakMap<Decision, string>();
 const pathsOfModels = new WeakMap<DmnModel, readonly (readonly string[])[]>();
 
 /** Returns one lower-case text for each file that the decision may use. */
@@ -15,15 +15,15 @@ export function writtenTextsOf(decision: Decision): readonly string[] {
   );
 }
 
-/** Returns those of the functions that the decision may call. A single word counts only before a parenthesis. */
-export function calledIn(decision: Decision, functions: readonly string[]): readonly string[] {
-  const known = getOrAdd(callsOfDecisions, decision, () => new Map<string, boolean>());
-  return functions.filter((name) => getOrAdd(known, name, () => mayCall(decision, name)));
-}
+/** These functions read the fields of a value without naming them. */
+const READS_ANY_FIELD = /(?<!sub)string\(|getentries\(|getvalue\(|tojson\(/;
 
-function mayCall(decision: Decision, name: string): boolean {
-  const pattern = new RegExp(name.includes(' ') ? name.replace(' ', '\\s+') : `\\b${name}\\s*\\(`);
-  return writtenTextsOf(decision).some((text) => pattern.test(text));
+const withoutBlanks = (text: string): string => text.replaceAll(/\s+/g, '');
+
+/** Whether the decision may read a field with this key, in any way. */
+export function mayReadField(decision: Decision, key: string): boolean {
+  const text = getOrAdd(packedTexts, decision, () => withoutBlanks(writtenTextsOf(decision).join(';')));
+  return text.includes(withoutBlanks(key.toLowerCase())) || READS_ANY_FIELD.test(text);
 }
 
 /** Returns the fields that the decision may read, such as `age` for `applicant.age`. */
@@ -35,27 +35,6 @@ export function fieldsNamedIn(decision: Decision): readonly string[] {
       return paths.flatMap(([root = '', ...rest]) => (unread.has(root) ? [] : rest));
     });
     return [...new Set(fields)];
-  });
-}
-
-/** Finds a string or a number that is a whole expression, or a whole branch. */
-const RESULT = /(?:^|\bthen\b|\belse\b)\s*(?:"([^"\\]*)"|(-?\d+(?:\.\d+)?))\s*(?=$|else\b|[),}\]])/g;
-const outputsOfDecisions = new WeakMap<Decision, readonly string[]>();
-
-/** Returns the constants that the decision's own table or expression may give, in lower case. */
-export function constantOutputsOf(decision: Decision): readonly string[] {
-  return getOrAdd(outputsOfDecisions, decision, () => {
-    const own = decision.sources.find(({ file }) => file === decision.place.file);
-    const logic = own?.decisions.find(({ name }) => name === decision.name)?.logic;
-    const results =
-      logic?.kind === 'decision-table'
-        ? [logic.rules.map(({ outputs }) => outputs), logic.outputs.map(({ defaultValue }) => defaultValue)]
-        : logic;
-    const texts = expressionsIn(results).flatMap(
-      (text) => /^\[(.*)\]$/s.exec(text.trim())?.[1]?.split(',') ?? text,
-    );
-    const found = texts.flatMap((text) => [...text.matchAll(RESULT)]);
-    return [...new Set(found.map(([, text, number]) => text?.toLowerCase() ?? String(Number(number))))];
   });
 }
 

@@ -52,16 +52,6 @@ export interface Connector {
   readonly isOfModel?: true;
 }
 
-export function partsOfConnector({
-  url,
-  path,
-  query,
-  headers,
-  body,
-}: Connector): readonly (Computed | null)[] {
-  return [url, ...path, ...query.values(), ...headers.values(), body];
-}
-
 /** A delivery carries its method and URL among its headers, under names that no model can give a header. */
 export const METHOD_HEADER = ':method';
 export const URL_HEADER = ':url';

@@ -7,6 +7,7 @@ const MARKED_CODES = [
   'SUTRA.LINT.ALIAS_CONSTANT',
   'SUTRA.LINT.ALL_FLOWS_TAKEN',
   'SUTRA.LINT.BRANCHES_NOT_JOINED',
+  'SUTRA.LINT.CALLS_RACE',
   'SUTRA.LINT.CASE_NEVER_TAKEN',
   'SUTRA.LINT.DEDUP_KEY_CONSTANT',
   'SUTRA.LINT.JOIN_NEVER_FIRES',
@@ -22,16 +23,23 @@ const MARKED_CODES = [
   'SUTRA.LINT.ZONE_ABBREVIATED',
 ];
 
-/** Only decision tables and templates have the last three. They need no mark, because they can be rewritten to the same effect. */
+/** The last five need no mark: a channel declares its effect, a variable what it shows, and a table or template can be rewritten to do the same. */
 const PROOF_CODES: readonly string[] = [
   ...MARKED_CODES,
+  'SUTRA.LINT.EFFECT_NOT_DECLARED',
   'SUTRA.LINT.NUMBER_MISREAD',
   'SUTRA.LINT.RULE_NEVER_MATCHES',
+  'SUTRA.LINT.SECRET_CANNOT_BE_HIDDEN',
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',
 ];
 
 export function isProof({ code, isAdvice }: Finding): boolean {
   return isAdvice !== true && PROOF_CODES.includes(code);
+}
+
+/** Only a process that was written for Sutra is refused for a proof. */
+export function isOwnProcess({ rules, isForeign }: ProcessDefinition): boolean {
+  return !rules.isOfOtherEngine && isForeign !== true;
 }
 
 /** A mark names a finding by the last part of its code. */

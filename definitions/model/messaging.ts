@@ -129,9 +129,6 @@ export const MESSAGE_VARIABLES = ['validation', 'event', 'sourceXml'] as const;
 
 export type MessageVariable = (typeof MESSAGE_VARIABLES)[number];
 
-/** This sensitive variable holds the values that redactors hide. */
-export const REDACTED_VALUES = 'redactedValues';
-
 /** This is the implementation of a task that renders a template. */
 export interface Rendering {
   readonly kind: 'template';

@@ -16,19 +16,21 @@ import type { ElementMarks } from './element-marks.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type {
   AliasDefinition,
-  MessageVariable,
-  Rendering,
   HeaderDefinition,
+  MessageVariable,
   ParamDefinition,
+  Rendering,
   ReplyDefinition,
   SendDefinition,
   SourceDefinition,
 } from './messaging.ts';
+import type { PackageSecrets } from './package-secrets.ts';
 import type { RetrySettings } from './retry.ts';
 import type { Rules } from './rules.ts';
 import type { TimerDefinition } from './time/timer-definition.ts';
 import type { RequestSettings, TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { Signature } from './variables/signature.ts';
+import type { VariableDeclaration, Visibility } from './variables/variable-declaration.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
 export interface ProcessDefinition extends Signature {
@@ -63,17 +65,16 @@ export interface ProcessDefinition extends Signature {
   readonly eventSubProcessIds: readonly string[];
   /** Declared variables (`q:variables`, data objects, properties), by name. */
   readonly variables: ReadonlyMap<string, VariableDeclaration>;
+  /** What `sensitive` and `shows` say about a name, which may be that of a mere field. */
+  readonly visibility?: ReadonlyMap<string, Visibility>;
   /** The process or its package turns auditing on, so variables that are written from outside are audited. See `NodeBase`. */
   readonly isAudited?: true;
   /** The process turns auditing off. */
   readonly isUnaudited?: true;
   /** The author means the findings that these marks name, anywhere in the process (intended.ts). */
   readonly intended?: readonly string[];
-  /** A history never shows values with these names (sensitive-names.ts). */
-  readonly sensitiveNames?: ReadonlySet<string>;
+  readonly secrets?: PackageSecrets;
   readonly routes?: readonly Route[];
-  /** The engine writes these variables, and treats them as sensitive. */
-  readonly hiddenNames?: readonly string[];
   /** The process reads these variables, so each message sets them. */
   readonly messageVariables?: readonly MessageVariable[];
   /** The process reads facts that only the original format has in `event`, such as `event.idempotencyKey`. */
@@ -97,20 +98,6 @@ export interface SequenceFlow {
   readonly targetId: string;
   readonly condition: CompiledExpression | null;
   readonly place: Place;
-}
-
-export interface VariableDeclaration {
-  readonly name: string;
-  readonly type: string | null;
-  /** Neither the operators' routes nor the history show the value. */
-  readonly isSensitive: boolean;
-  /** The author wrote `sensitive: false`, so it is shown even if it is computed from a sensitive value. */
-  readonly isOpen?: true;
-  readonly isTransient: boolean;
-  /** The variable's value names a person, whose instances can be erased by it. */
-  readonly isSubjectKey?: true;
-  /** The declaration does not make the variable outer to loops whose runs have their own (variables/run-scopes.ts). */
-  readonly isPerRun?: true;
 }
 
 export interface NodeBase {

@@ -18,7 +18,7 @@ export function originalBody(names: readonly string[], lookup: VariableLookup): 
   return firstOf(names, lookup) ?? (isContext(payload) ? ownProperty(payload, 'body') : null) ?? '';
 }
 
-/** Builds the expression for a send's body. Its text only tells lint and the search for sensitive names which names it reads. */
+/** Builds the expression for a send's body. Its text only tells lint and the marks of secrets which names it reads. */
 export function sendBody(): CompiledExpression {
   return {
     ...compileExpression(`[${REPLY_NAMES.join()}, payload.body]`),

@@ -52,6 +52,8 @@ export interface TaskPolicy {
   readonly credentials?: ReadonlyMap<string, string>;
   /** The codes of the BPMN errors that workers throw. Without this, they may throw any. */
   readonly errors?: readonly string[];
+  /** The channel has `effect: harmless`. That asks nothing of workers, so it is no part of the contract. */
+  readonly isHarmless?: true;
   /** This is absent if the channel has the default contract. */
   readonly contract?: TaskContract;
   /** The channel has no `task` of its own, so all options come from the file's `defaults`. */
@@ -79,6 +81,10 @@ export interface ComputedTarget {
 }
 
 export interface ChannelDefinition {
+  /** With `sensitive: false`, errors, notes and published values are shown even if the request has held a secret. */
+  readonly isOpen?: true;
+  /** The schema of the channel's results shows these fields, such as `id` or `charge.status`. */
+  readonly shows?: readonly string[];
   readonly name: string;
   readonly transport: string;
   readonly direction: ChannelDirection;
@@ -135,8 +141,8 @@ export interface ChannelDefinition {
   readonly maxConcurrentRequests?: number;
   /** The service of an outbound HTTP channel. That of a pull channel is in `task`. */
   readonly service?: string;
-  /** An outbound HTTP channel repeats no request that may have had its effect. That of a pull channel is in `task`. */
-  readonly effect?: 'once';
+  /** Says what a request does outside the engine (channel-effect.ts). That of a pull channel is in `task`. */
+  readonly effect?: 'once' | 'idempotent' | 'harmless';
   /** The service of an outbound HTTP channel recognises a repeated request for this long. */
   readonly keyLifetimeMs?: number;
   /** Only an outbound HTTP channel has TLS settings here. */
@@ -191,7 +197,10 @@ export interface PackageModel {
 }
 
 /** The channel whose settings apply to the tasks of that name, which may be a computed job type. */
-export function channelOfTask(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
+export function channelOfTask(
+  model: Pick<PackageModel, 'channels'> | undefined,
+  name: string,
+): ChannelDefinition | undefined {
   return model?.channels.get(name) ?? model?.channels.get(ANY_JOB_TYPE);
 }
 

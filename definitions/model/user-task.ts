@@ -10,6 +10,9 @@ import { firstTimesOf } from './time/timer-times.ts';
 
 /** These are the settings of one open task. A setting is absent if the model has none, or if its expression gave null. */
 export interface UserTaskFacts {
+  /** The title came from this secret, so only those who may complete the task see it. */
+  readonly titleHiddenBy?: string;
+  readonly descriptionHiddenBy?: string;
   readonly title?: string;
   readonly description?: string;
   readonly assignee?: string;
@@ -25,7 +28,7 @@ export interface UserTaskFacts {
 }
 
 /** A setting has the same name as its attribute in `q:userTask`. */
-export type UserTaskSetting = keyof UserTaskFacts;
+export type UserTaskSetting = Exclude<keyof UserTaskFacts, `${string}HiddenBy`>;
 
 export interface LiteralSetting {
   readonly setting: UserTaskSetting;
@@ -91,6 +94,13 @@ export interface Form {
   readonly schema: Context;
   /** If the form was generated from a JSON Schema, completions are checked against that schema instead of `schema`. */
   readonly jsonSchema: Context | null;
+}
+
+/** A key is a form's id, or Camunda 7's `camunda-forms:deployment:<file>`. Returns null for a form of another application. */
+export function findForm(forms: Forms, key: string): Form | null {
+  const fileName = /^camunda-forms:(?:deployment|app):(?:.*\/)?(.+)$/.exec(key)?.[1];
+  if (fileName === undefined) return forms.get(key) ?? null;
+  return [...forms.values()].find(({ path }) => path?.endsWith(`/${fileName}`) === true) ?? null;
 }
 
 /** The key is the form's id. */

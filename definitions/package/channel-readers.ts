@@ -2,6 +2,7 @@
 import { messageTriggersOf, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
 import { expressionsOf, hasOwnVariable } from '../model/variables/reads-and-writes.ts';
+import { shownFieldsOf } from './secrets/shown-fields.ts';
 
 /** Makes `event` a variable of each process that reads it and receives a query, so that later steps see `event.query` too. */
 export function keepQueries(
@@ -42,10 +43,13 @@ export function withReaders(
     [...channels].map(([name, channel]) => {
       const { schemaName } = channel;
       const folder = folders.get(schemaName ?? '');
+      const isAnswered = schemaName !== null && channel.direction !== 'inbound';
+      const shows = isAnswered ? shownFieldsOf(schemas.get(schemaName)) : [];
       const added: Partial<ChannelDefinition> = {
         // CSV, XML and forms are read by their schema.
         ...(schemaName !== null && { schemas: schemas.get(schemaName) }),
         ...(folder !== undefined && { folder }),
+        ...(shows.length > 0 && { shows }),
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),
         ...(describing.has(name) && { addsEventFacts: true }),

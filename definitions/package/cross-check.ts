@@ -230,13 +230,9 @@ function checkContracts(node: FlowNode, channels: Channels, findings: Finding[])
       const message = `Channel ${name} has on-terminal: suspend, but ${id} only sends to it, so no call waits that could be suspended`;
       report(findings, contradicted, message, place);
     }
-    if (call === null || effect !== 'once') continue;
-    if (call.retry !== null) {
+    if (call !== null && call.retry !== null && effect === 'once') {
       const message = `Channel ${name} has effect: once, but the q:retry of ${id} would repeat the work under a new idempotency key`;
       report(findings, contradicted, message, place);
-    } else if (call.timeoutMs !== null) {
-      const message = `Channel ${name} has effect: once. The q:timeout of ${id} withdraws its ${task ? 'task' : 'request'}, and closes its incident, even if the effect may have happened.`;
-      findings.push({ code: 'SUTRA.PACKAGE.TIMEOUT_HIDES_OUTCOME', severity: 'warning', message, place });
     }
   }
 }

@@ -52,8 +52,7 @@ import { markAdvice } from './report/mark-advice.ts';
 import { withElementNames } from './report/name-elements.ts';
 import { retentionOf } from './retention.ts';
 import type { SchemasReading } from './schemas.ts';
-import { checkSearchable } from './searchable.ts';
-import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
+import { withSecrets } from './secrets/with-secrets.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
@@ -168,7 +167,7 @@ function* compileFiles(files: readonly PackageFile[], options: CompileOptions): 
     ...sharedOptionsOf(reading),
     ...declarations,
     ...linked,
-    processes: withSensitiveNames(withOrigins(linked.processes, labels.deployedWith)),
+    processes: withSecrets({ processes: withOrigins(linked.processes, labels.deployedWith), channels }),
     decisions,
     forms,
     schemas: schemas.schemas,
@@ -290,10 +289,11 @@ function declarationsOf(
   { ceilings }: CompileOptions,
   findings: Finding[],
 ): Partial<PackageModel> {
-  findings.push(...checkSearchable(searchable, processes));
   const rules = { usesTimeToLive: allowed.usesTimeToLive === true, ceilingMs: ceilings?.maxRetentionMs };
   const retention = retentionOf(written, processes, rules, findings);
-  const subjects = [...processes.values()].flatMap(declaredIn).filter((each) => each.isSubjectKey === true);
+  const subjects = [...processes.values()]
+    .flatMap(({ variables }) => [...variables.values()])
+    .filter((each) => each.isSubjectKey === true);
   return {
     ...(searchable.size > 0 && { searchable: [...searchable.keys()] }),
     ...(subjects.length > 0 && { subjectKeys: [...new Set(subjects.map(({ name }) => name))] }),

@@ -6,6 +6,7 @@ import type { InboundDelivery } from '../ports/transport.ts';
 import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
+import { MARKS_HEADER } from './sender-marks.ts';
 
 /** Marks a buffered message whose sender wants no reply. */
 export const UNAWAITED_HEADER = 'sutra-park-unawaited';
@@ -21,6 +22,7 @@ const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-name',
   UNAWAITED_HEADER,
   ARRIVAL_HEADER,
+  MARKS_HEADER,
   QUERY_HEADER,
 ]);
 

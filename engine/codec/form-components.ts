@@ -27,7 +27,7 @@ export interface FieldError {
 
 /** Holds the variables that the user task sees. */
 export interface FormData {
-  /** The person was shown these variables, which leave out the sensitive ones. */
+  /** These are the same values in the form in which a client gets them. Nothing in them is masked. */
   readonly shown: Context;
   readonly stored: Context;
 }

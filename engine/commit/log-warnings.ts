@@ -21,14 +21,8 @@ const IN_ANSWER: ReadonlySet<string> = new Set([
   'migrationNote',
 ]);
 
-const TINY_SECRET =
-  'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false';
-const KEYS_SHOWN =
-  'this sensitive variable has a key that the model does not name, and a text that quotes such a key is shown; that is harmless for the name of a field, but if the keys are data, such as the names of people, use a list that has them as values';
 const LOOP_TOO_WIDE =
   'each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100';
-const UNDO_SKIPPED =
-  'the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. Its failure stated no outcome. A worker should send outcome "unknown" if the work may be done, and otherwise "failed" or "not_started"';
 const JOIN_STUCK =
   'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
@@ -43,10 +37,11 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       for (const warning of cancellationWarnings(event, detail))
         log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });
     } else if (event === 'outcomeUnknown') {
-      const warning = 'the call was interrupted, and no report says whether it had its effect';
+      const warning = 'no report says whether the call had its effect';
       log.warn('call.outcome-unknown', { ...where, warning, ...withKnownKey(detail) });
-    } else if (event === 'undoSkipped') {
-      log.warn('call.undo-skipped', { ...where, warning: UNDO_SKIPPED, ...withKnownKey(detail) });
+    } else if (event === 'callAbandoned') {
+      const warning = 'an operator has abandoned a call that may have had its effect';
+      log.warn('call.abandoned', { ...where, warning, ...withKnownKey(detail) });
     } else if (event === 'wideLoop') {
       if (isNew(event)) log.warn('loop.too-wide', { ...where, warning: LOOP_TOO_WIDE, ...detail });
     } else if (event === 'joinStuck') {
@@ -54,19 +49,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'ceilingApplied') {
       if (isFirst(log, [origin.deploymentId, detail['message']].join(' ')))
         log.warn('ceiling.exceeded', { ...where, ...detail });
-    } else if (event === 'responseCannotCome') {
-      const status = String(detail['status']);
-      const warning = `the call waits for a later response after this ${status}, and names no channel for one; to complete it instead, give its channel response: { statuses: { ${status}: accept } }`;
-      if (isNew(status)) log.warn('call.response-cannot-come', { ...where, warning, ...detail });
     } else if (isConstant(event)) {
       const [name, warning] = CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
-    } else if (event === 'tinySecret' || event === 'secretKeysShown') {
-      // The instance is not named, because the length of its secret is a secret too.
-      const [name, warning] =
-        event === 'tinySecret' ? ['secret.too-short', TINY_SECRET] : ['secret.keys-shown', KEYS_SHOWN];
-      if (isNew([event, detail['variable']]))
-        log.warn(name, { deploymentId: origin.deploymentId, ...detail, warning });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isNew(detail['operand'])) log.warn(CONDITION_NULL, { ...where, warning, ...detail });
@@ -86,29 +71,9 @@ const CONSTANT_WARNINGS = {
     'time.zone-sent',
     'a time leaves with the name of its zone, which other programs cannot read; it has no offset without a date, so add one with date and time(date, time)',
   ],
-  businessKeyHidden: [
-    'call.business-key-hidden',
-    'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
-  ],
   replyShared: [
     'reply.shared',
     'this reply also goes to an earlier request of its path, although a later reply may be left over for that one; the engine cannot tell, because a recursive or computed call, or one of another package, comes first',
-  ],
-  optionsUnlisted: [
-    'secret.options-unlisted',
-    'this element chooses by a sensitive variable among values that are too many or may be transient, so the instance now withholds every later answer and error about a request with a secret; if the choice may be seen, put it into a variable with sensitive: false',
-  ],
-  resultShown: [
-    'secret.result-shown',
-    'this element has computed with an operand that has a sensitive value in it, as a copy or by chance, and views may show the result; put the result into a variable, and declare whether that is sensitive',
-  ],
-  answerComputed: [
-    'secret.result-shown',
-    "this call has sent a sensitive value, and its channel computes with the response, which may repeat it; views show that result, so let the channel only pick the fields and compute in the flow, or declare whether the call's output is sensitive",
-  ],
-  nameShown: [
-    'secret.name-shown',
-    'the name of a variable has a sensitive value in it, as a copy or by chance, and views show that name; if the keys of an answer are data, put the answer into one variable instead of merging it',
   ],
 } as const;
 

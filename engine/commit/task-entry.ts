@@ -1,9 +1,9 @@
 /** The lines of an instance's history that say how a task ended, or that it was replayed. */
 import { instantText } from '../../base/instant-text.ts';
-import { shownText } from '../core/hiding/hidden-spans.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { AttemptEnd } from '../tasks/end-attempt.ts';
+import { shownCode, shownText } from '../tasks/row-secrets.ts';
 import type { JournalEntry } from '../turns/instance-work.ts';
 
 /** The history keeps this much of an error message. The task's row has more for as long as it exists. */
@@ -17,7 +17,7 @@ function cutText(text: string): string {
 }
 
 /** Returns null if the history does not record this end of an attempt. */
-export function taskEntry({ task, next, call, plan }: AttemptEnd): JournalEntry | null {
+export function taskEntry({ task, next, call, hiding }: AttemptEnd): JournalEntry | null {
   // A job has no instance, and so no history.
   if (task === undefined || task.terms.isStep === true) return null;
   const { action, completionId } = call;
@@ -49,15 +49,16 @@ export function taskEntry({ task, next, call, plan }: AttemptEnd): JournalEntry 
   };
   if (completionId !== null) detail['completionId'] = completionId;
   // If earlier attempts have failed, the entry keeps the last of their errors.
-  const lastError = shownText(task.lastError, task.policy.hidden?.message);
-  if (lastError !== null) detail['lastError'] = cutText(lastError);
-  const stimulus = plan.targets[0]?.stimulus;
-  if (stimulus?.kind === 'callError' || stimulus?.kind === 'callFailed')
-    detail['code'] = stimulus.shownCode ?? stimulus.code;
+  if (task.lastError !== null) detail['lastError'] = cutText(shownText(task.lastError, hiding));
+  if (outcome.kind !== 'completed') detail['code'] = shownCode(outcome.code, hiding);
   if (action.kind !== 'resolve') return { event: EVENTS[outcome.kind], elementId, detail };
   return {
     event: 'taskResolved',
     elementId,
-    detail: { actor: action.actor, reason: action.reason, ...detail },
+    detail: {
+      actor: action.actor,
+      reason: action.reason && shownText(action.reason, hiding, 'reason'),
+      ...detail,
+    },
   };
 }

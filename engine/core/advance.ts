@@ -12,6 +12,7 @@ import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   completeAdHoc,
   fireTimer,
+  fireTimerEarly,
   launchActivity,
   noteAcceptedCall,
   receiveCallError,
@@ -20,7 +21,6 @@ import {
   refusal,
   retry,
   signalInstance,
-  fireTimerEarly,
 } from './apply-stimulus.ts';
 import {
   blockInstance,
@@ -31,20 +31,19 @@ import {
   resumeCall,
   suspendCall,
 } from './barrier.ts';
-import { addMissingDigests } from './calls/missing-digests.ts';
+import { readStoredDoubts, WAKE_UP_ID } from './calls/stored-doubts.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
-import { newCopyNames, withCopyNames } from './hiding/former-names.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
 import { beginSeries } from './keys/places.ts';
-import { resolveCall, takeLateReport } from './late-reports.ts';
+import { resolveCall, takeLateReport, wakeUp } from './late-reports.ts';
 import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
 import { hasReachedLimit, longLoopsIn } from './semantics/loop-pacing.ts';
 import { setCallVariables, setVariables } from './set-variables.ts';
-import { mustBeTaken, namesError, sizeError } from './size-limit.ts';
+import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -85,8 +84,7 @@ export function advance(
     if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
     const error = sizeError(snapshot, result, context.maxInstanceBytes);
     if (error !== null && !mustBeTaken(stimulus)) return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
-    const stopsWith = error ?? namesError(snapshot, result);
-    return stopsWith === null ? result : attempt(isPaced ? longIds : null, stopsWith);
+    return error === null ? result : attempt(isPaced ? longIds : null, error);
   } catch (error) {
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsHistory)
@@ -111,28 +109,6 @@ function apply(
   context: AdvanceContext,
   limits: Pick<Step, 'pacedIds' | 'sizeError'>,
 ): AdvanceResult {
-  const result = applyWithKnownNames(process, snapshot, stimulus, context, limits);
-  const known = (stimulus.kind === 'start' ? stimulus.secrets : snapshot)?.formerNames;
-  const names = result.kind === 'advanced' ? newCopyNames(result.copyNames ?? [], known) : [];
-  if (names.length === 0) return result;
-  // The turn has stored texts and computed values without knowing that these names are sensitive.
-  const processes = context.calls?.packageOf?.(context.deploymentId)?.processes;
-  const named = <Holder extends Pick<Snapshot, 'formerNames'>>(holder: Holder): Holder => ({
-    ...holder,
-    formerNames: withCopyNames(known, names, process, processes),
-  });
-  return stimulus.kind === 'start'
-    ? apply(process, null, { ...stimulus, secrets: named(stimulus.secrets ?? {}) }, context, limits)
-    : apply(process, snapshot && named(snapshot), stimulus, context, limits);
-}
-
-function applyWithKnownNames(
-  process: ProcessDefinition,
-  snapshot: Snapshot | null,
-  stimulus: Stimulus,
-  context: AdvanceContext,
-  limits: Pick<Step, 'pacedIds' | 'sizeError'>,
-): AdvanceResult {
   if (stimulus.kind === 'start') {
     if (snapshot !== null)
       throw new InvariantError(`the instance ${context.instanceId} has been started already`);
@@ -142,15 +118,13 @@ function applyWithKnownNames(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
-  const applyOnce = (isRepairing: boolean, suspectTexts: Step['suspectTexts'] = null): AdvanceResult => {
+  const applyOnce = (isRepairing: boolean): AdvanceResult => {
     const step = new Step(process, context, snapshot);
-    step.suspectTexts = suspectTexts;
     beginSeries(step, context.lastTurnAtMs);
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
-    addMissingDigests(step);
-    step.callsInDoubt.beginTurn(stimulus.kind);
+    readStoredDoubts(step);
     const keyed = withStoredKey(step, stimulus);
     step.stimulus = keyed;
     const held =
@@ -158,9 +132,6 @@ function applyWithKnownNames(
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
-  // The turn has stored texts and computed values without knowing that these may quote a secret.
-  const suspectTexts = result.kind === 'advanced' ? (result.suspectTexts ?? []) : [];
-  if (suspectTexts.length > 0) return applyOnce(false, suspectTexts);
   // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.
   const isRepair = REPAIRS.has(stimulus.kind);
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
@@ -172,7 +143,7 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
     case 'message':
       return receiveMessage(step, stimulus);
     case 'timer':
-      return fireTimer(step, stimulus);
+      return stimulus.waitId === WAKE_UP_ID ? wakeUp(step) : fireTimer(step, stimulus);
     case 'fireTimer':
       return fireTimerEarly(step, stimulus);
     case 'signal':
@@ -210,7 +181,7 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
     case 'resolveCall':
       return resolveCall(step, stimulus);
     case 'retry':
-      return retry(step, stimulus);
+      return retry(step);
     case 'move':
       return moveTokens(step, stimulus);
     case 'modify':

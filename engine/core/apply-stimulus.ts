@@ -4,21 +4,25 @@
  */
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
-import type { FlowNode } from '../../definitions/model/model.ts';
-import { CALL_IN_DOUBT } from './calls/calls-in-doubt.ts';
-import { confirmDoubt } from './calls/overtaken-calls.ts';
-import { resumeCompensations } from './compensation/compensation.ts';
+import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
+import { catchesUnknown, raiseIncident } from './calls/awaited-outcomes.ts';
+import { effectAt, guardOf, isTimeout, requestOf } from './calls/guarded-calls.ts';
 import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
-import { auditChannel, auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
+import { settleDroppedWork } from './compensation/interrupted-work.ts';
+import { auditMessage, auditVariables, messageFacts } from './data/audit.ts';
 import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { placesOfAnswer } from './data/take-answer.ts';
 import { attempt, runToQuiescence } from './execute.ts';
-import { hidingProcessOf } from './hiding/former-names.ts';
-import { WITHHELD_TEXT } from './hiding/hidden-spans.ts';
 import { keepCallFailure, takeKeptFailure } from './kept-failures.ts';
 import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage, type Admission } from './messages/admit-message.ts';
+import { markedAnswer, markedMessage, secretOfCall } from './secrets/arrivals.ts';
+import { errorMarks } from './secrets/errors.ts';
+import { shownName } from './secrets/event-names.ts';
+import { markOpenForms } from './secrets/forms.ts';
+import { hidden } from './secrets/mark.ts';
+import { markMerged, shownNames } from './secrets/scope-marks.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
 import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
@@ -34,12 +38,13 @@ import { removeTokensOf } from './semantics/interrupt.ts';
 import { resumeLoop } from './semantics/loop-pacing.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { addressReplies } from './semantics/replies.ts';
-import { receiveSignal } from './semantics/signals.ts';
+import { markSignalWaits, receiveSignal } from './semantics/signals.ts';
 import { takeListenerResult } from './semantics/task-changes.ts';
 import { endScope } from './semantics/token-flow.ts';
 import { calledInstanceId } from './state/called-instance.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
+import { OUTCOME_UNKNOWN } from './state/interrupted-call.ts';
 import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.ts';
 import type { CallError, KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
@@ -49,12 +54,13 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 
 /** Runs all tokens until they wait or end, and returns the new snapshot and the effects. */
 export function run(step: Step, isFresh = false): AdvanceResult {
-  if (step.before.interruptedCalls !== undefined) resumeCompensations(step);
   if (step.isRepairing) takeKeptOutcomes(step, [...step.waits.values()], isFresh);
   else runToQuiescence(step, isFresh);
   raiseUndoIncidents(step);
+  settleDroppedWork(step);
   if (step.covered !== null) markCovered(step);
   if (step.tracksRequests) addressReplies(step);
+  markOpenForms(step);
   return step.finish();
 }
 
@@ -76,19 +82,10 @@ export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: bo
   }
   for (const { wait, kept } of outcomes) {
     if (kept.kind !== 'error' || !step.waits.has(wait.id)) continue;
-    const error = withShownMessage(step, kept.error);
-    if (kept.request === undefined) takeCallError(step, wait, error);
-    else takeKeptFailure(step, tokenOf(step, wait), error, kept.request);
+    if (kept.request === undefined) takeCallError(step, wait, kept.error);
+    else takeKeptFailure(step, tokenOf(step, wait), wait, kept.error, kept.request);
     runToQuiescence(step);
   }
-}
-
-/** Release 0.7.0 kept an error without a text for people, and the values that its request held may have gone since. */
-function withShownMessage({ scopes }: Step, error: CallError): CallError {
-  const hasSecrets = [...scopes.values()].some(
-    (scope) => hidingProcessOf(scope).sensitiveNames !== undefined,
-  );
-  return hasSecrets && error.message ? { shownMessage: WITHHELD_TEXT, ...error } : error;
 }
 
 interface KeptResult {
@@ -200,16 +197,22 @@ export function admissionOf(
 export function takeMessage(
   step: Step,
   wait: MessageWait,
-  { channel: name, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
+  { channel, key, message: given }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
 ): void {
   const scope = step.scopeOf(wait);
   const node = scope.graph.node(wait.elementId);
-  const { messageType } = message;
-  const channel = auditChannel(step, scope, node, name, wait.trigger);
-  const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
-  const payload = auditMessage(step, scope, node, message, wait.trigger);
-  step.historyIn(scope, 'messageReceived', wait.elementId, detail, payload);
-  if (wait.kind !== 'call') step.callsInDoubt.noteEvent();
+  const message =
+    wait.kind === 'call'
+      ? markedAnswer(step, scope, node, wait, given)
+      : markedMessage(step.budget, scope, sourceOf(node, wait.trigger), given);
+  const callKey = wait.kind === 'call' ? wait.idempotencyKey : undefined;
+  const detail = {
+    channel: shownName(channel, wait),
+    messageType: message.messageType,
+    key,
+    ...messageFacts(scope, message, callKey),
+  };
+  step.historyIn(scope, 'messageReceived', wait.elementId, detail, auditMessage(scope, node, message));
   if (wait.kind !== 'call' || node.kind !== 'userTask') {
     messageOccurs(step, wait, message, key);
     return;
@@ -250,13 +253,14 @@ export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>):
   return { ...result, effects: [{ kind: 'timerCleared', waitId }, ...result.effects] };
 }
 
-/** Fails a call whose task is out of attempts. Such a task sets a timer with the id of the call's wait (store/tasks/end-attempts.ts). */
-function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
+/** Judges a call whose last attempt has ended without a result. Its request sets a timer with the id of the call's wait (store/tasks/end-attempts.ts). */
+function endTerminalCall(step: Step, wait: WaitOf<'call'>): AdvanceResult {
   const { before } = step;
   if (before.status === 'failed') return failedRefusal(before);
   const token = tokenOf(step, wait);
   attempt(step, token, () => {
-    failTerminalCall(step, token);
+    if (wait.isOverdue === true) timeOutCall(step, token, taskAt(token));
+    else failTerminalCall(step, token, wait);
   });
   return run(step);
 }
@@ -264,9 +268,7 @@ function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
 /** Handles a call's timer, which means either that the current attempt has timed out or that the next attempt is due. */
 function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   const token = tokenOf(step, wait);
-  const node = token.scope.graph.node(wait.elementId);
-  if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
-    throw new InvariantError(`the wait ${wait.id} belongs to no call`);
+  const node = taskAt(token);
   const { retry: next } = wait;
   step.satisfyWait(wait);
   attempt(step, token, () =>
@@ -274,21 +276,28 @@ function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   );
 }
 
+export function taskAt({ scope, elementId }: LiveToken): ServiceTask {
+  const node = scope.graph.node(elementId);
+  if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
+    throw new InvariantError(`${elementId} makes no call`);
+  return node;
+}
+
 /** Shows that a call waits for a later response. No token moves, so a failed instance takes this too. */
 export function noteAcceptedCall(step: Step, { key, status }: StimulusOf<'callAccepted'>): AdvanceResult {
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const channel = wait.channel === wait.requestChannel ? null : wait.channel;
-  step.replaceWait({ ...wait, acceptedWith: status });
+  const accepted = { ...wait, acceptedWith: status };
+  step.replaceWait(accepted);
   step.historyOf(step.scopeOf(wait), 'responseAwaited', wait.elementId, {
     status,
     channel,
     idempotencyKey: key,
   });
-  if (channel === null) {
-    const detail = { processId: step.scopeOf(wait).graph.process.id, channel: wait.requestChannel, status };
-    step.effects.push({ kind: 'warning', event: 'responseCannotCome', elementId: wait.elementId, detail });
-  }
+  const token = tokenOf(step, wait);
+  // Without a channel for the response and without a timeout, the call would wait for ever.
+  if (channel === null && !token.waits.some(isTimeout)) raiseIncident(step, token, accepted, 'unanswered');
   return step.finish();
 }
 
@@ -302,40 +311,22 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   return run(step);
 }
 
-function takeCallError(
-  step: Step,
-  wait: Wait,
-  { code, message, shownMessage, shownCode, variables }: CallError,
-): void {
+function takeCallError(step: Step, wait: WaitOf<'call'>, { code, message, variables }: CallError): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  // Look for sensitive values before the variables change: the message may quote a value that the worker now overwrites.
-  const isShown = message === null || auditText(step, token.scope, message, null) !== null;
+  const marks = errorMarks(step, token.scope, wait, code);
+  markMerged(token.scope, variables, hidden(secretOfCall(token.scope, wait)));
   step.satisfyWait(wait);
   historyOfVariables(step, token.scope, node, variables);
   const isForCatcher = token.scope.graph.rules.errorVariablesGoToCatcher;
   if (!isForCatcher) assignAll(token.scope, variables);
   attempt(step, token, () => {
     const uncaughtAs = 'SUTRA.BPMN_ERROR.UNCAUGHT';
-    const error = {
-      code,
-      message,
-      shownMessage,
-      ...(shownCode && { shownCode }),
-      uncaughtAs,
-      reported: isShown ? 'shown' : 'withheld',
-    } as const;
+    const error = { code, message, uncaughtAs, reported: 'shown', ...marks } as const;
     if (isForCatcher) throwBpmnError(step, token, error, variables);
     else throwBpmnError(step, token, { variableNames: Object.keys(variables), ...error });
   });
 }
-
-/** The relay gives these codes to a request that it must not repeat, so its call is never repeated under a new key. */
-const FOR_A_PERSON: ReadonlySet<string> = new Set([
-  'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
-  'SUTRA.OUTBOX.KEY_EXPIRED',
-  'SUTRA.OUTBOX.ADDRESS_CHANGED',
-]);
 
 /**
  * Handles a call attempt that could not be delivered, or whose work failed. If neither a `q:retry` nor a handler takes it, the stimulus is
@@ -343,36 +334,40 @@ const FOR_A_PERSON: ReadonlySet<string> = new Set([
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
-  const { key, code, message, shownMessage, shownCode, doubt, minDelayMs = 0 } = stimulus;
+  const { key, code, message, minDelayMs = 0 } = stimulus;
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  const keepsKey = stimulus.isInDoubt === true && (wait.digest !== undefined || FOR_A_PERSON.has(code));
+  const failure = { code, message, settled: stimulus, ...errorMarks(step, token.scope, wait, code) };
+  const keepsKey =
+    stimulus.isInDoubt === true && effectAt(step, token.scope, wait.requestChannel) === 'guarded';
   if (!('retry' in node) || node.retry === null || keepsKey) {
-    const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
+    const handled = handlerCodeOf(step, token, wait, stimulus);
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
-    if (keepsKey) step.leaveInDoubt(wait);
     if (before.status === 'failed') return whileFailed(step, wait, stimulus, handled);
     attempt(step, token, () => {
-      failTerminalRequest(step, token, handled, { code, message, shownMessage });
+      failTerminalRequest(step, token, handled, failure);
     });
     return run(step);
   }
   if (before.status === 'failed') return whileFailed(step, wait, stimulus, null);
   attempt(step, token, () => {
-    failAttempt(step, token, node, {
-      code,
-      message,
-      shownMessage,
-      ...(shownCode && { shownCode }),
-      minDelayMs,
-      doubt,
-      uncaughtAs: 'SUTRA.CALL.FAILED',
-      isSettled: true,
-    });
+    failAttempt(step, token, node, { ...failure, minDelayMs, uncaughtAs: 'SUTRA.CALL.FAILED' });
   });
   return run(step);
+}
+
+/** Returns the code under which a handler takes a request that was given up, if any does. */
+function handlerCodeOf(
+  step: Step,
+  token: LiveToken,
+  wait: WaitOf<'call'>,
+  { code, isInDoubt, isTerminal }: StimulusOf<'callFailed'>,
+): string | undefined {
+  if (isInDoubt === true && guardOf(step, token, wait) === 'channel')
+    return catchesUnknown(token) ? OUTCOME_UNKNOWN : undefined;
+  return isTerminal === true ? handledCodeOf(token, code) : undefined;
 }
 
 function whileFailed(
@@ -386,7 +381,7 @@ function whileFailed(
   return step.finish();
 }
 
-export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal'>): AdvanceResult {
+export function signalInstance(step: Step, { name, payload, secrets }: StimulusOf<'signal'>): AdvanceResult {
   const { before } = step;
   const waits = [...step.waits.values()].filter((wait) => wait.kind === 'signal' && wait.name === name);
   if (waits.length === 0) {
@@ -396,6 +391,7 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
     );
   }
   if (before.status === 'failed') return failedRefusal(before);
+  markSignalWaits(step, waits, payload, secrets);
   const isOrdinary = (wait: Wait): boolean => !step.scopeOf(wait).graph.rules.runsDepthFirst;
   const depthFirst = waits.filter((wait) => !isOrdinary(wait));
   // Only a depth-first process puts the payload on the agenda. Another may have transient variables, which must not be stored.
@@ -411,9 +407,9 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
 
 /** Records the variables that came with another event. That event has its own entry, so only audited elements get this one. */
 export function historyOfVariables(step: Step, scope: LiveScope, node: FlowNode, variables: Context): void {
-  const payload = auditVariables(step, scope, node, variables);
+  const payload = auditVariables(scope, node, variables);
   if (payload !== undefined)
-    step.historyIn(scope, 'variablesSet', node.id, { names: Object.keys(variables).join(', ') }, payload);
+    step.historyIn(scope, 'variablesSet', node.id, { names: shownNames(scope, variables) }, payload);
 }
 
 /** @throws NeedsParts when the token may be in a part that the turn was not given */
@@ -468,15 +464,11 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
 }
 
 /** Runs every failed token again at its element, starting with the phase that failed. */
-export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): AdvanceResult {
+export function retry(step: Step): AdvanceResult {
   const { before } = step;
   if (before.status !== 'failed') {
     if (isEnded(before)) return endedRefusal(before);
     return refusal('SUTRA.CORE.NOT_FAILED', `instance ${before.instanceId} is ${before.status}`);
-  }
-  if (leavesDoubt === true && before.failure?.code === CALL_IN_DOUBT) {
-    const text = `${before.failure.elementId} would repeat a request that may have had its effect; check that, then run \`sutra instance retry ${before.instanceId}\` or \`sutra instance move\``;
-    return refusal(CALL_IN_DOUBT, text);
   }
   step.requireParts();
   const suspended = [...step.waits.values()].find(isSuspended);
@@ -484,9 +476,10 @@ export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): Advance
     const text = `instance ${before.instanceId} is suspended, because the task of ${suspended.elementId} is out of attempts; retry or resolve that task first`;
     return refusal('SUTRA.CORE.SUSPENDED', text);
   }
-  confirmDoubt(step);
-  step.failures.length = 0;
   const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
+  if (failed.some((token) => isBeingWithdrawn(step, token)))
+    return refusal('SUTRA.CORE.REQUEST_IN_FLIGHT', 'a call has timed out at this very moment', true);
+  step.failures.length = 0;
   // A stuck join or a failed conditional event has no failed token. A retry only evaluates it again.
   if (failed.length === 0) step.history('retried', before.failure?.elementId ?? null);
   for (const token of failed) {
@@ -498,6 +491,12 @@ export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): Advance
   // A turn that was stopped early has not checked its joins, so the joins of all scopes are checked.
   for (const scope of step.scopes.values()) step.changedScopes.add(scope);
   return run(step, true);
+}
+
+/** A commit that withdraws a request would also withdraw its repetition, which has the same key. @throws NeedsRequests */
+function isBeingWithdrawn(step: Step, { callKey, phase }: LiveToken): boolean {
+  if (callKey === null || phase !== 'entering' || step.context.requestOf === undefined) return false;
+  return requestOf(step, callKey) !== null;
 }
 
 export function isEnded({ status }: Snapshot): boolean {

@@ -7,21 +7,22 @@
  * - A failed instance keeps the outcome of a task or of an HTTP request in the call's wait. All kept outcomes are applied by the
  *   turn that removes the last failure, before any timer that became due meanwhile.
  * - Resuming one call leaves every other failure as it is.
- * - A blocked instance is failed permanently. It can only be cancelled.
+ * - A blocked instance is failed permanently. It can only be abandoned.
  */
 import {
   admissionOf,
+  callGone,
   endedRefusal,
+  failedRefusal,
   isEnded,
   refusal,
   run,
-  callGone,
-  failedRefusal,
   tokenOf,
   type StimulusOf,
 } from './apply-stimulus.ts';
+import { suspend, SUSPENDED, suspension } from './calls/awaited-outcomes.ts';
 import { callTarget } from './calls/call-target.ts';
-import { requestOf } from './compensation/interrupted-calls.ts';
+import { guardOf, requestOf } from './calls/guarded-calls.ts';
 import { findCall } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
 import { startCall } from './semantics/call.ts';
@@ -29,12 +30,11 @@ import { newIdempotencyKey } from './semantics/send.ts';
 import { setFailureVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import { isSuspended } from './state/live-state.ts';
-import type { Failure, KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
+import { isSuspended, type LiveToken } from './state/live-state.ts';
+import type { KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { Stimulus } from './state/stimulus.ts';
 
-export const SUSPENDED = 'SUTRA.CORE.SUSPENDED' satisfies CoreCode;
 export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
 
 /** A blocked instance refuses these stimuli as any failed instance does, so a timer, signal or buffered message is not dropped. */
@@ -44,15 +44,11 @@ const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', '
 export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | null {
   const { instanceId, failure } = step.before;
   if (failure?.code === BLOCKED) {
-    if (stimulus.kind === 'cancel' && stimulus.compensates === true)
-      return refusal(
-        BLOCKED,
-        `instance ${instanceId} is blocked; it can only be cancelled without compensation`,
-      );
     // No repair follows, so an outcome that waited for one would have its request sent again and again.
     const isHeld = HELD_KINDS.has(stimulus.kind) && !('isKept' in stimulus);
-    if (stimulus.kind === 'cancel' || isHeld) return null;
-    return refusal(BLOCKED, `instance ${instanceId} is blocked; it can only be cancelled`);
+    if ((stimulus.kind === 'cancel' && stimulus.compensates !== true) || isHeld) return null;
+    const command = `sutra instance cancel ${instanceId} --abandon`;
+    return refusal(BLOCKED, `instance ${instanceId} is blocked, so it can only be abandoned: ${command}`);
   }
   if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
   const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
@@ -60,32 +56,24 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
   const admission = stimulus.kind === 'message' ? admissionOf(step, wait, stimulus.message) : null;
   if (admission?.kind === 'refused') return admission;
   if (wait.isSuspended !== true) step.historyOf(step.scopeOf(wait), 'outcomeKept', wait.elementId);
-  return release(step, { ...wait, kept: keptOutcome(stimulus, step.allocate()) });
+  const { incident, ...answered } = wait;
+  // The outcome is known from now on, although the flow takes it only after the repair.
+  if (incident !== undefined) step.closeIncident(wait, tokenOf(step, wait));
+  return release(step, { ...answered, kept: keptOutcome(stimulus, step.allocate()) });
 }
 
 function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: number): KeptOutcome {
   if (stimulus.kind === 'message') return { sequence, kind: 'result', message: stimulus.message };
-  const { code, message, shownMessage, shownCode, variables } = stimulus;
-  return {
-    sequence,
-    kind: 'error',
-    error: {
-      code,
-      message,
-      variables,
-      ...(shownMessage && { shownMessage }),
-      ...(shownCode && { shownCode }),
-    },
-  };
+  const { code, message, variables } = stimulus;
+  return { sequence, kind: 'error', error: { code, message, variables } };
 }
 
 export function suspendCall(step: Step, { key, variables }: StimulusOf<'callSuspended'>): AdvanceResult {
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
-  step.replaceWait({ ...wait, isSuspended: true });
   if (variables !== undefined) setFailureVariables(step, tokenOf(step, wait), variables);
-  step.historyOf(step.scopeOf(wait), 'suspended', wait.elementId);
-  step.failures.push(suspension(step, wait));
+  // Setting the variables replaces the wait.
+  suspend(step, findCall(step, key) ?? wait);
   return step.finish();
 }
 
@@ -105,10 +93,10 @@ export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenew
   const target = node.kind === 'serviceTask' && node.job === undefined ? callTarget(node) : null;
   if (node.kind !== 'serviceTask' || target === null)
     return refusal('SUTRA.CORE.CALL_NOT_RENEWABLE', `${node.id} is another engine's task or listener`);
-  const refused = isDelivery === true ? deliveryRefusal(step, wait) : null;
+  const refused = isDelivery === true ? deliveryRefusal(step, wait) : taskRefusal(step, token, wait);
   if (refused !== null) return refused;
-  endFailedAttempt(step, token, { isSettled: isDelivery !== true });
-  // This continues a call that was allowed to start, so other calls in doubt do not hold it.
+  endFailedAttempt(step, token, isDelivery === true ? undefined : {});
+  // This continues a call that was allowed to start, so no interrupted call holds it.
   startCall(step, token, node, target, { attempt: 1, key: newIdempotencyKey(step, token, 'call') });
   return wait.isSuspended === true ? resume(step, wait) : run(step);
 }
@@ -123,8 +111,16 @@ function deliveryRefusal(step: Step, { idempotencyKey, elementId }: WaitOf<'call
     ? refusal('SUTRA.CORE.REQUEST_IN_FLIGHT', `the request of ${elementId} is in flight, ${risk}`, true)
     : refusal(
         'SUTRA.CORE.REQUEST_IN_DOUBT',
-        `an attempt of ${elementId} may have had its effect, ${risk}; look it up at the service, then run sutra delivery resolve, or else repeat the step with sutra instance move and sutra instance retry`,
+        `an attempt of ${elementId} may have had its effect, ${risk}; look it up at the service, then run sutra delivery resolve, or else repeat the step with sutra instance move --abandon`,
       );
+}
+
+/** @throws NeedsRequests */
+function taskRefusal(step: Step, token: LiveToken, wait: WaitOf<'call'>): AdvanceResult | null {
+  if (guardOf(step, token, wait) === null || requestOf(step, wait.idempotencyKey)?.isInDoubt !== true)
+    return null;
+  const text = `an attempt of ${wait.elementId} may have had its effect, so a task with a new key could do the work twice; look it up at its target, then run sutra task resolve, or else repeat the step with sutra instance move --abandon`;
+  return refusal('SUTRA.CORE.REQUEST_IN_DOUBT', text);
 }
 
 /** A retry may have overtaken an operator's resolution, and its request could then contradict that outcome. @throws NeedsRequests */
@@ -191,9 +187,4 @@ export function keepOtherFailures(step: Step): boolean {
 export function hasKeptOutcomes({ waits, parts = [] }: Snapshot): boolean {
   const isKept = (wait: Wait): boolean => wait.kind === 'call' && wait.kept !== undefined;
   return waits.some(isKept) || parts.some((part) => part.waits.some(isKept));
-}
-
-function suspension(step: Step, { elementId, tokenId }: Wait): Failure {
-  const message = `the task of ${elementId} is out of attempts; retry or resolve it`;
-  return { code: SUSPENDED, message, elementId, tokenId, atMs: step.context.nowMs };
 }

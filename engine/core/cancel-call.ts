@@ -2,7 +2,7 @@
 import { calledInstanceGone, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { cancel } from './cancel.ts';
-import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
+import { EndedActivities } from './compensation/left-undo-steps.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
 import { dropRun, openRuns } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -10,7 +10,7 @@ import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
 import { activeRunCount } from './state/loop-facts.ts';
 import type { Step } from './state/step.ts';
 
-/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsUndelivered */
 export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCall'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -19,16 +19,15 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
   if (call === null) return calledInstanceGone(step, callId);
   const token = outermostWithOnly(call);
   if (token === null) return cancel(step, { kind: 'cancel', reason });
-  const dropped = new DroppedUndoSteps(step);
-  cancelToken(step, token, dropped);
-  dropped.addToHistory();
+  const ended = new EndedActivities(step);
+  cancelToken(step, token, ended);
+  ended.addToHistory();
   return run(step, before.status === 'failed' && !keepOtherFailures(step));
 }
 
 /** Interrupts the token's activity and removes the token, without taking any outgoing flow. */
-export function cancelToken(step: Step, token: LiveToken, dropped: DroppedUndoSteps): void {
-  dropped.add(token);
-  step.compensations.causedBy('operator', () => interruptActivity(step, token));
+export function cancelToken(step: Step, token: LiveToken, ended: EndedActivities): void {
+  ended.end(token, () => interruptActivity(step, token));
   if (token.state === 'joining') removeJoining(token);
   const { owner } = token.scope;
   if (owner === null || !isRun(token)) {

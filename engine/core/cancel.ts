@@ -4,16 +4,15 @@
  * K1 With `compensates`, all work is interrupted as by an event around the whole process. A token outside the sequence flow then
  *    runs the owed handlers, and the instance is terminated when it ends. Handlers that already run go on, and come first.
  * K2 Meanwhile no event sub-process of the process starts, and a second such cancellation changes nothing.
- * K3 The history names the undo steps that the cancellation leaves, with or without a record.
+ * K3 The history names the undo steps that the cancellation leaves. With `compensates`, those that are owed raise an incident.
+ * K4 An instance that has nothing to undo or to settle ends as it does without `compensates`.
  */
 import { endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { undoAfterwards, undoAtEnd } from './compensation/compensation.ts';
-import {
-  leftDetail,
-  owedUndoSteps,
-  UnreachableUndoSteps,
-  type LeftUndoSteps,
-} from './compensation/left-undo-steps.ts';
+import { dropScope } from './compensation/dropped-undo.ts';
+import { abandonCalls } from './compensation/interrupted-calls.ts';
+import { interruptedFlowsOf } from './compensation/interrupted-flows.ts';
+import { leftByCancellation } from './compensation/left-undo-steps.ts';
 import { keepForCancellation, keepStoppedSteps } from './compensation/nested-compensation.ts';
 import { attachRunningUndo, detachRunningUndo } from './compensation/running-undo.ts';
 import { runLastWork } from './depth-first/cancelled-instance.ts';
@@ -24,23 +23,25 @@ import type { AdvanceResult } from './state/effect.ts';
 import { historyEffect } from './state/history-effect.ts';
 import type { Step } from './state/step.ts';
 
-/**
- * @param owed the undo steps that were owed before the caller removed tokens
- * @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered
- */
-export function cancel(
-  step: Step,
-  { reason, lastWork, compensates }: StimulusOf<'cancel'>,
-  owed?: LeftUndoSteps,
-): AdvanceResult {
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsUndelivered */
+export function cancel(step: Step, { reason, lastWork, compensates }: StimulusOf<'cancel'>): AdvanceResult {
   const { before, root } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.requireParts();
   if (compensates === true) return root.isCancelling ? step.finish() : compensateAndEnd(step, reason);
-  step.history('cancelled', null, { reason, ...leftDetail(owed ?? owedUndoSteps(step)) });
-  if (lastWork !== undefined && root.graph.rules.finishesInterruptedElements)
-    runLastWork(step, root, lastWork);
-  step.compensations.causedBy('operator', () => removeTokensOf(step, root));
+  const firstEffect = step.effects.length;
+  abandonCalls(step);
+  const left = leftByCancellation(step, 'abandons', () => {
+    if (lastWork !== undefined && root.graph.rules.finishesInterruptedElements)
+      runLastWork(step, root, lastWork);
+    step.compensations.causedBy('operator', () => {
+      removeTokensOf(step, root);
+      for (const scope of [...interruptedFlowsOf(step), root]) dropScope(step, scope, false);
+    });
+  });
+  step.effects.splice(firstEffect, 0, historyEffect(root, 'cancelled', null, { reason, ...left }));
+  // The operator has given the undoing up, so no incident follows.
+  step.compensations.dropped = null;
   closeScope(step, root, 'terminated');
   return run(step);
 }
@@ -50,20 +51,24 @@ function compensateAndEnd(step: Step, reason: string): AdvanceResult {
   const firstEffect = step.effects.length;
   root.isCancelling = true;
   const running = detachRunningUndo(step);
-  const unreachable = new UnreachableUndoSteps(step);
-  for (const token of root.tokens) {
-    applyPostponed(step, token);
-    keepStoppedSteps(step, token);
-  }
-  unreachable.noteRecords();
-  for (const token of root.tokens) keepForCancellation(step, token);
-  removeTokensOf(step, root);
+  const left = leftByCancellation(step, 'compensates', () => {
+    for (const token of root.tokens) {
+      applyPostponed(step, token);
+      keepStoppedSteps(step, token);
+    }
+    for (const token of root.tokens) keepForCancellation(step, token);
+    removeTokensOf(step, root);
+  });
   step.failures.length = 0;
   const runner = running && attachRunningUndo(step, running);
-  const detail = { reason, ...leftDetail(unreachable.list()) };
-  step.effects.splice(firstEffect, 0, historyEffect(root, 'cancelling', null, detail));
+  const detail = { reason, ...left };
+  const owesNothing = Object.keys(left).length === 0;
   const records = step.compensations.take(root.id, null).toSorted((one, other) => one.id - other.id);
-  if (runner !== null) undoAfterwards(step, runner, records);
+  const isSettled = step.interruptedCalls?.all.every(({ state }) => state === 'failed') ?? true;
+  const isOver = owesNothing && isSettled && runner === null && records.length === 0;
+  step.effects.splice(firstEffect, 0, historyEffect(root, isOver ? 'cancelled' : 'cancelling', null, detail));
+  if (isOver) closeScope(step, root, 'terminated');
+  else if (runner !== null) undoAfterwards(step, runner, records);
   else if (records.length > 0) undoAtEnd(step, root, records, 'terminated');
   else endScope(step, root, 'terminated');
   // A running undo step may have been answered while the instance was failed.

@@ -20,7 +20,12 @@ import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
 import { passesFlowEdge } from './calls/flow-passage.ts';
+import { holdRequest, holdRun, releaseHolds } from './calls/holds.ts';
+import { doubtRacingRequest } from './calls/racing-requests.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
+import { resumeCompensations } from './compensation/compensation.ts';
+import { noteFinishedWork } from './compensation/dropped-undo.ts';
+import { undoLateSuccesses } from './compensation/late-successes.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
 import { ConditionWatch } from './conditions/conditions.ts';
 import { beginWithInputs, completeWithOutputs, setOutputs } from './data/data-mappings.ts';
@@ -36,7 +41,6 @@ import {
   beforeWork,
   leaveAsPlanned,
 } from './depth-first/phases.ts';
-import { withoutSensitiveValues } from './hiding/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { reportStuckJoins } from './semantics/dead-joins.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
@@ -99,11 +103,19 @@ export function runToQuiescence(step: Step, isFresh = false): void {
     }
   } while (
     settleTransaction(step) ||
-    (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step)))
+    (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step))) ||
+    followSettledCalls(step)
   );
   failOversizedAgenda(step);
   mergeStuckParts(step);
   reportStuckJoins(step);
+}
+
+/** Continues what has waited for an interrupted call. Returns whether there was anything. */
+function followSettledCalls(step: Step): boolean {
+  return (
+    step.endedAs === null && (resumeCompensations(step) || undoLateSuccesses(step) || releaseHolds(step))
+  );
 }
 
 /** Runs `work` for a token. If it throws ElementFailure, only that token fails, and the turn continues. */
@@ -114,7 +126,7 @@ export function attempt(step: Step, token: LiveToken, work: () => void): void {
     if (!(error instanceof ElementFailure)) throw error;
     step.records?.rollBackPhase();
     step.historyIn(token.scope, 'failed', token.elementId, { code: error.code });
-    failToken(step, token, error.code, error.message);
+    failToken(step, token, error);
     if (token.phase === 'entering' && token.waits.length === 0) armDeadlines(step, token);
   }
 }
@@ -126,6 +138,8 @@ function runToken(step: Step, token: LiveToken): void {
   attempt(step, token, () => {
     step.records?.beginPhase();
     if (token.phase === 'entering') {
+      doubtRacingRequest(step, token, node);
+      if (holdRequest(step, token)) return;
       const entered = enter(step, token, node, behaviour);
       if (entered === 'done' && hasMovedOn(token)) return;
       if (entered !== 'done') {
@@ -210,6 +224,7 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
   if (!isActivity(node)) {
     if ('outputs' in node) setOutputs(step, token, node.outputs);
     behaviour.complete?.(step, token, node);
+    if ('results' in node) noteFinishedWork(step, token);
   } else if (token.scope.graph.rules.mapsEventSubProcessOutputs && isEventSubProcess(node)) {
     setOutputs(step, token, node.data.outputs);
     behaviour.complete?.(step, token, node);
@@ -226,8 +241,9 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
 
 function leave(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviour): void {
   if (token.compensating?.isDetached === true) endToken(step, token);
-  else if (isRun(token)) endRun(step, token);
-  else if (leavesAdHoc(step, token, node) || leaveAsPlanned(step, token)) return;
+  else if (isRun(token)) {
+    if (!holdRun(step, token)) endRun(step, token);
+  } else if (leavesAdHoc(step, token, node) || leaveAsPlanned(step, token)) return;
   else if (behaviour.leave !== undefined) behaviour.leave(step, token, node);
   else defaultLeave(step, token);
 }
@@ -242,7 +258,9 @@ function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'ent
   }
 }
 
-function failToken(step: Step, token: LiveToken, code: Failure['code'], message: string): void {
+type Cause = Pick<Failure, 'code' | 'message'> & { readonly hiddenMessage?: string | undefined };
+
+function failToken(step: Step, token: LiveToken, { code, message, hiddenMessage }: Cause): void {
   saveLocals(token);
   for (const wait of token.waits) if (!isDeadline(token.scope, wait)) step.withdrawWait(wait);
   // An activity that failed while starting is emptied, so that a retry starts it from the beginning.
@@ -253,9 +271,12 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
   // A failed end listener blocks the agenda. Otherwise its scope would be removed next, and the failure would vanish with it.
   if (token.ending !== null) step.openAgenda().addUrgent({ id: token.id, action: 'holding' });
   else step.agenda?.remove(token.id);
+  // The hidden message may quote a transient variable, of which nothing is kept.
+  const isKept = hiddenMessage !== undefined && token.scope.graph.transientVariables.length === 0;
   step.failures.push({
     code,
     message: redactSecrets(message),
+    ...(isKept && { hiddenMessage: redactSecrets(hiddenMessage) }),
     elementId: token.elementId,
     tokenId: token.id,
     atMs: step.context.nowMs,
@@ -265,10 +286,10 @@ function failToken(step: Step, token: LiveToken, code: Failure['code'], message:
 /** Fails every token that is still ready when the turn reaches a limit. A retry resumes each token at its next phase. */
 function stopAtLimit(step: Step, first: LiveToken, code: CoreCode, message: string): void {
   step.historyOf(first.scope, 'failed', first.elementId, { code });
-  failToken(step, first, code, message);
+  failToken(step, first, { code, message });
   do {
     for (let token = step.dequeue(); token !== undefined; token = step.dequeue())
-      failToken(step, token, code, message);
+      failToken(step, token, { code, message });
   } while (abortTransaction(step));
 }
 
@@ -283,17 +304,15 @@ function abortTransaction(step: Step): boolean {
   const scope = step.records?.transaction?.scope;
   const owner = scope?.owner ?? null;
   if (scope === undefined || owner === null) return false;
-  const failure = step.failures.find(({ tokenId }) =>
+  const cause = step.failures.find(({ tokenId }) =>
     isWithin(step.tokens.get(tokenId ?? 0)?.scope ?? step.root, scope),
   );
-  // The message is redacted now, because the rollback removes the transaction's sensitive variables.
-  const cause = failure && withoutSensitiveValues(failure, [...step.scopes.values()]);
   const code = cause?.code ?? 'SUTRA.CORE.JOIN_STUCK';
   const why =
     cause === undefined ? 'it cannot come to its end' : `${cause.elementId} failed: ${cause.message}`;
   step.historyIn(owner.scope, 'failed', owner.elementId, { code });
   owner.phase = 'entering';
-  failToken(step, owner, code, `the transaction was rolled back, because ${why}`);
+  failToken(step, owner, { code, message: `the transaction was rolled back, because ${why}` });
   return true;
 }
 

@@ -2,21 +2,38 @@
  * Applies the stimuli that tell the outcome of an interrupted call. A failed instance takes them too, because a
  * worker's lock does not last until a repair.
  */
+import type { Value } from '../../definitions/data/values/value.ts';
 import { takesMessageType } from '../../definitions/model/message-types.ts';
-import { endedRefusal, isEnded, refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import {
+  endedRefusal,
+  failedRefusal,
+  isEnded,
+  receiveMessage,
+  refusal,
+  run,
+  taskAt,
+  tokenOf,
+  type StimulusOf,
+} from './apply-stimulus.ts';
+import { meetBarrier } from './barrier.ts';
+import { requestOf } from './calls/guarded-calls.ts';
 import {
   awaitReport,
-  requestOf,
   scopeOfCall,
   settleCall,
+  settled,
   settleWithoutResult,
   takeLateResult,
   variablesOfResult,
 } from './compensation/interrupted-calls.ts';
 import { findWait, shareAlias, sourceOf } from './data/correlation.ts';
+import { attempt } from './execute.ts';
 import { admitMessage } from './messages/admit-message.ts';
+import { failUnanswered } from './semantics/call.ts';
 import type { AdvanceResult } from './state/effect.ts';
+import type { InboundMessage } from './state/inbound-message.ts';
 import { hasIncident, lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts';
+import type { WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { Stimulus } from './state/stimulus.ts';
 
@@ -59,25 +76,24 @@ function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolea
 }
 
 function checkRequest(step: Step, call: InterruptedCall, stimulus: Stimulus): void {
-  const failure = stimulus.kind === 'callFailed' ? stimulus : null;
   const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
-  if (failure !== null || request.busyUntilMs === null) {
-    const doubt = failure?.doubt ?? request.doubt ?? null;
-    settleWithoutResult(step, call, { ...request, doubt });
-    return;
-  }
-  awaitReport(step, call, request.busyUntilMs);
+  if (stimulus.kind === 'callFailed') settleWithoutResult(step, call, settled(request, stimulus));
+  else if (request.busyUntilMs === null) settleWithoutResult(step, call, request);
+  else awaitReport(step, call, request.busyUntilMs);
 }
 
-/** Settles an interrupted call with the outcome that an operator has looked up in the called system. */
+/** Settles a call with the outcome that an operator has looked up in the called system. */
 export function resolveCall(
   step: Step,
   { interruptedCallId, undo }: StimulusOf<'resolveCall'>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
-  const call = step.interruptedCalls?.all.find(({ id }) => id === interruptedCallId);
-  if (call === undefined || (call.state !== 'unknown' && !hasIncident(call))) {
+  const call = step.interruptedCalls?.get(interruptedCallId);
+  if (call === undefined) step.requireParts();
+  const wait = step.waits.get(interruptedCallId);
+  if (wait?.kind === 'call' && wait.incident !== undefined) return resolveWaitingCall(step, wait, undo);
+  if (call === undefined || !hasIncident(call)) {
     const text = `instance ${before.instanceId} has no interrupted call ${interruptedCallId} whose outcome is unknown`;
     const advice =
       call?.state === 'awaited'
@@ -89,18 +105,57 @@ export function resolveCall(
     settleCall(step, call, 'failed');
     return runUnlessFailed(step);
   }
-  const result = variablesOfResult(step, call, {
-    payload: undo.result,
-    headers: {},
-    event: {},
-    messageType: null,
-  });
+  if (call.lacksUndo === true) {
+    const text = `no undo steps can run for ${call.elementId}; undo its effect at its target, or move the held token past the steps that would repeat it, then let it go`;
+    return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
+  }
+  const result = variablesOfResult(step, call, messageOf(undo.result));
   if (result === null) {
     const text = `${call.elementId} throws an error for this result, so there would be nothing to undo`;
     return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
   }
   settleCall(step, call, 'succeeded', result);
   return runUnlessFailed(step);
+}
+
+/** A result lets the flow go on. Without one the work was not done, and the call times out. @throws NeedsRequests */
+function resolveWaitingCall(
+  step: Step,
+  wait: WaitOf<'call'>,
+  done: StimulusOf<'resolveCall'>['undo'],
+): AdvanceResult {
+  const { elementId, channel, idempotencyKey: key } = wait;
+  if (requestOf(step, key) !== null) {
+    const text = `an attempt of ${elementId} is still running, and its report decides; if its worker hangs, stop that worker`;
+    return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
+  }
+  const isFailed = step.before.status === 'failed';
+  if (done !== null) {
+    const answer = {
+      kind: 'message',
+      channel,
+      key,
+      aliases: [],
+      message: messageOf(done.result),
+      isKept: true,
+    } as const;
+    return (isFailed ? meetBarrier(step, answer) : null) ?? receiveMessage(step, answer);
+  }
+  if (isFailed) return failedRefusal(step.before);
+  const token = tokenOf(step, wait);
+  attempt(step, token, () => failUnanswered(step, token, taskAt(token), wait, {}));
+  return run(step);
+}
+
+/** Stores the doubts that this turn has read, and undoes the late successes (calls/stored-doubts.ts). @throws NeedsParts */
+export function wakeUp(step: Step): AdvanceResult {
+  step.requireParts();
+  if (step.interruptedCalls !== null || step.before.callsInDoubt !== undefined) return runUnlessFailed(step);
+  return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no call in doubt`);
+}
+
+function messageOf(payload: Value): InboundMessage {
+  return { payload, headers: {}, event: {}, messageType: null };
 }
 
 function runUnlessFailed(step: Step): AdvanceResult {

@@ -16,8 +16,7 @@ import {
 import { keepOtherFailures } from './barrier.ts';
 import { cancelToken, isOnlyOne, outermostWithOnly } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
-import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
-import { owedUndoSteps } from './compensation/left-undo-steps.ts';
+import { EndedActivities } from './compensation/left-undo-steps.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
@@ -32,7 +31,7 @@ import type { Modification } from './state/stimulus.ts';
 /** Maps each scope to the ids of the elements at which it gets new tokens. */
 type Starts = Map<LiveScope, string[]>;
 
-/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsUndelivered */
 export function modify(step: Step, { callId, instructions, variables }: StimulusOf<'modify'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -48,18 +47,17 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
       'variablesSet',
       null,
       { names },
-      auditVariables(step, process, process.graph.process, variables),
+      auditVariables(process, process.graph.process, variables),
     );
     assignAll(process, variables);
     correctUndoSteps(step, process, variables);
   }
-  const owed = instructions.some(({ action }) => action === 'cancel') ? owedUndoSteps(step) : undefined;
-  const dropped = new DroppedUndoSteps(step);
+  const ended = new EndedActivities(step);
   try {
     const starts: Starts = new Map();
     for (const each of instructions) {
       const scope = each.action === 'start' ? scopeFor(step, process, each) : null;
-      if (scope === null) cancelAt(step, process, each, starts, dropped);
+      if (scope === null) cancelAt(step, process, each, starts, ended);
       else starts.set(scope, [...(starts.get(scope) ?? []), each.elementId]);
     }
     for (const [scope, elementIds] of starts)
@@ -70,11 +68,13 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
   }
   if (process.tokens.size === 0) {
     const caller = process.owner && outermostWithOnly(process.owner);
-    if (caller === null)
-      return cancel(step, { kind: 'cancel', reason: 'a modification has left nothing in it' }, owed);
-    cancelToken(step, caller, dropped);
+    if (caller === null) {
+      ended.keep();
+      return cancel(step, { kind: 'cancel', reason: 'a modification has left nothing in it' });
+    }
+    cancelToken(step, caller, ended);
   }
-  dropped.addToHistory();
+  ended.addToHistory();
   const result = run(step, before.status === 'failed' && !keepOtherFailures(step));
   if (step.placement?.isPending !== true) return result;
   // A token has not reached its element. That is refused, because a retry would enter the sub-process at its start event.
@@ -89,7 +89,7 @@ function cancelAt(
   process: LiveScope,
   { elementId, tokenId }: Modification,
   starts: Starts,
-  dropped: DroppedUndoSteps,
+  ended: EndedActivities,
 ): void {
   if (!process.graph.process.nodes.has(elementId))
     refuse(`the process ${process.graph.process.id} has no element ${JSON.stringify(elementId)}`);
@@ -111,7 +111,7 @@ function cancelAt(
       !starts.has(token.scope)
     )
       token = token.scope.owner;
-    if (token.state !== 'gone') cancelToken(step, token, dropped);
+    if (token.state !== 'gone') cancelToken(step, token, ended);
   }
 }
 

@@ -5,23 +5,25 @@
  * V2 The token's activity ends as if an event had interrupted it. Completed activities can still be compensated.
  *    The history and the answer name the undo steps that end with the activity.
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
- * V4 The instance is failed afterwards if and only if one of its failures remains.
+ * V4 A move over a guarded call that is unsettled is refused, unless it abandons that call.
+ * V5 The instance is failed afterwards if and only if one of its failures remains.
  */
 import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { positionAt, tokensNamed } from './calls/find-steps.ts';
-import { confirmDoubt } from './calls/overtaken-calls.ts';
-import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
+import { unsettledCallAt } from './calls/guarded-calls.ts';
+import { EndedActivities } from './compensation/left-undo-steps.ts';
 import { keepRepeatedActivity, keepUnfinished } from './compensation/nested-compensation.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
-import { stepListText, undoScopeOf, undoStepIds } from './compensation/undo-steps.ts';
+import { stepListText, tokensWithin, undoScopeOf, undoStepIds } from './compensation/undo-steps.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
+import { publicKeyOf } from './keys/public-key.ts';
 import { warnCaller } from './seen-from.ts';
 import { removeInside } from './semantics/interrupt.ts';
-import { unreachableReason, isLinkTarget } from './semantics/place-tokens.ts';
+import { isLinkTarget, unreachableReason } from './semantics/place-tokens.ts';
 import { typedVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -47,10 +49,10 @@ interface Obstacle {
   readonly message: string;
 }
 
-/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments */
 export function moveTokens(
   step: Step,
-  { moves, variables: given, leavesDoubt }: Extract<Stimulus, { readonly kind: 'move' }>,
+  { moves, variables: given, abandons = false }: Extract<Stimulus, { readonly kind: 'move' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -62,6 +64,11 @@ export function moveTokens(
     if ('code' in plan) return refusal(plan.code, plan.message);
     planned.push(plan);
   }
+  const unsettled = unsettledCallsText(step, planned);
+  if (unsettled !== null && !abandons) {
+    const text = `the move would leave a call that may have had its effect: ${unsettled}. Wait for its outcome or resolve it, or look it up at its target and move with --abandon`;
+    return refusal('SUTRA.CORE.CALL_UNSETTLED', text);
+  }
   const variables = typedVariables(step.root, { variables: given, keepsTypes: true });
   if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
   // Failures without a token, such as stuck joins, are cleared. Joins are checked again when all tokens wait.
@@ -69,7 +76,7 @@ export function moveTokens(
   step.failures.splice(0, step.failures.length, ...open);
   const names = Object.keys(variables);
   if (names.length > 0) {
-    const payload = auditVariables(step, step.root, step.root.graph.process, variables);
+    const payload = auditVariables(step.root, step.root.graph.process, variables);
     step.history('variablesSet', null, { names: names.join(', ') }, payload);
     assignAll(step.root, variables);
     correctUndoSteps(
@@ -79,25 +86,34 @@ export function moveTokens(
       planned.map(({ token }) => token),
     );
   }
-  const failed = step.tokens.get(before.failure?.tokenId ?? -1);
-  const movesFailed = failed !== undefined && planned.some(({ token }) => isInside(failed, token));
-  if (movesFailed && leavesDoubt !== true) confirmDoubt(step);
-  const dropped = new DroppedUndoSteps(step);
-  for (const { token } of planned) if ((token.childScopes?.size ?? 0) > 0) dropped.add(token);
-  for (const plan of planned) moveOne(step, plan);
-  dropped.addToHistory(true);
+  const ended = new EndedActivities(step);
+  step.abandonsCalls = abandons;
+  for (const plan of planned) moveOne(step, plan, ended);
+  step.abandonsCalls = false;
+  ended.addToHistory(true);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);
   // Conditions were not evaluated while the instance was failed, so a repair evaluates them all, as a retry does.
   return run(step, isRepaired);
 }
 
-function moveOne(step: Step, { token, target }: Planned): void {
+/** Names the unsettled calls that the moves would interrupt, or returns null if there is none. @throws NeedsRequests */
+function unsettledCallsText(step: Step, planned: readonly Planned[]): string | null {
+  const calls = planned
+    .flatMap(({ token }) => [token, ...[...(token.childScopes ?? [])].flatMap(tokensWithin)])
+    .flatMap((token) => unsettledCallAt(step, token) ?? []);
+  const names = calls.map(
+    ({ elementId, idempotencyKey }) => `${elementId} with the key ${publicKeyOf(idempotencyKey)}`,
+  );
+  return names.length === 0 ? null : stepListText(names);
+}
+
+function moveOne(step: Step, { token, target }: Planned, ended: EndedActivities): void {
   step.historyIn(token.scope, 'moved', token.elementId, {
     from: token.elementId,
     to: target.id,
     tokenId: token.id,
   });
-  step.compensations.causedBy('operator', () => {
+  ended.end(token, () => {
     const undoneTwice = keepRepeatedActivity(step, token, target.id);
     if (repeatsWork(token, target)) warnOfSingleUndo(step, undoneTwice ?? token, target);
     keepUnfinished(step, token);
@@ -184,7 +200,7 @@ function undoAdvice(token: LiveToken | undefined): string {
   if (!runner) return '';
   const [next] = isMovable(token) ? token.scope.graph.facts(token.elementId).outgoing : [];
   const skip = next === undefined ? 'repair it and retry' : `to skip it, move it to ${next.targetId}`;
-  const giveUp = isMovable(runner) ? `move the token at ${runner.elementId}` : 'cancel the instance';
+  const giveUp = isMovable(runner) ? `move the token at ${runner.elementId}` : 'abandon the instance';
   return `. It is an undo step: ${skip}; to give up all remaining undo steps, ${giveUp}`;
 }
 

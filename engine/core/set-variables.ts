@@ -13,6 +13,7 @@ import {
   tokenOf,
   type StimulusOf,
 } from './apply-stimulus.ts';
+import { callAt } from './calls/guarded-calls.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
@@ -20,6 +21,9 @@ import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, defineAny, lookUp, processScopeOf } from './data/scope-variables.ts';
 import { withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
+import { secretOfCall } from './secrets/arrivals.ts';
+import { hidden } from './secrets/mark.ts';
+import { markMerged, shownNames } from './secrets/scope-marks.ts';
 import { scopeSeenBy, seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -138,12 +142,13 @@ export function setCallVariables(
 }
 
 export function setFailureVariables(step: Step, token: LiveToken, variables: Context): void {
+  markMerged(token.scope, variables, hidden(secretOfCall(token.scope, callAt(token) ?? {})));
   recordNames(step, token.scope, token, variables);
   setLocals(step, token, variables);
 }
 
 function recordNames(step: Step, scope: LiveScope, token: LiveToken | null, variables: Context): void {
   const audited = token === null ? scope.graph.process : scope.graph.node(token.elementId);
-  const payload = auditVariables(step, scope, audited, variables);
-  step.historyIn(scope, 'variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
+  const payload = auditVariables(scope, audited, variables);
+  step.historyIn(scope, 'variablesSet', null, { names: shownNames(scope, variables) }, payload);
 }

@@ -21,11 +21,14 @@ import { holdPayload, keepsPayload } from './data/ordered-mappings.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { beginKeysByItem } from './keys/places.ts';
 import { admitMessage } from './messages/admit-message.ts';
+import { markedMessage, markSignal } from './secrets/arrivals.ts';
+import { NO_MARKS } from './secrets/instance-marks.ts';
 import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
 import { beginProcessAt } from './semantics/place-tokens.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
+import { graphOf } from './state/graph.ts';
 import type { LiveToken } from './state/live-state.ts';
 import type { Position } from './state/position.ts';
 import type { AliasValue, Snapshot } from './state/snapshot.ts';
@@ -161,19 +164,23 @@ function begin(
   }
   const trigger = stimulus.trigger ?? 0;
   const token = beginAt(step, process, node);
-  const { message } = stimulus;
+  const message =
+    stimulus.message && markedMessage(step.budget, step.root, sourceOf(node, trigger), stimulus.message);
   if (message !== null) {
     // Measuring the payload first caches its size, so the rest of the turn need not walk a large one again (large-value-memo.ts).
     memorySize(message.payload);
     const { messageType } = message;
     const channel = sourceOf(node, trigger)?.channel ?? null;
-    const detail = { channel, messageType, ...messageFacts(step.root, node, message, trigger) };
-    step.history('messageReceived', node.id, detail, auditMessage(step, step.root, node, message, trigger));
+    const detail = { channel, messageType, ...messageFacts(step.root, message) };
+    step.history('messageReceived', node.id, detail, auditMessage(step.root, node, message));
     token.message = message;
     if (sourceOf(node, trigger)?.mergesPayload === true) holdPayload(token, message.payload);
   }
   const event = triggerOf(node, trigger);
-  if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
+  if (event?.kind === 'signal') {
+    markSignal(step.root, event.variable, stimulus.signal ?? null, stimulus.signalSecrets);
+    takePayload(token, event, stimulus.signal ?? null);
+  }
   registerStartKey(step, node.id, stimulus.startKey);
   if (event?.kind === 'timer' && event.skipsOverlap === true)
     registerStartKey(step, node.id, { name: TIMER_ALIAS, value: process.id });
@@ -271,6 +278,7 @@ function unstarted(
 ): Snapshot {
   const variables = firstVariables(process, node, stimulus, process.variables.keys());
   for (const name of startedByNamesOf(process)) setProperty(variables, name, stimulus.startedBy ?? null);
+  const marks = stimulus.marks ?? (process.secrets && { ...NO_MARKS, names: process.secrets.names });
   return {
     formatVersion: 1,
     instanceId: context.instanceId,
@@ -284,6 +292,7 @@ function unstarted(
     aliases: [],
     replyTo: stimulus.replyTo,
     failure: null,
-    ...stimulus.secrets,
+    ...(graphOf(process).mayOweUndo && { knowsDrops: true }),
+    ...(marks && { marks }),
   };
 }

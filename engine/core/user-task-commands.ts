@@ -11,6 +11,8 @@ import {
 } from './apply-stimulus.ts';
 import { withUserTaskFacts } from './data/user-task-facts.ts';
 import { attempt } from './execute.ts';
+import { hidden } from './secrets/mark.ts';
+import { markPath } from './secrets/scope-marks.ts';
 import { changeTask } from './semantics/task-changes.ts';
 import { listenersAt, listenersFor, type TaskWait } from './semantics/task-listener-jobs.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -35,6 +37,11 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
   const output = node.kind === 'userTask' ? node.details?.output : undefined;
   const variables =
     output === undefined ? { ...command.variables, ...command.notes } : { [output]: command.variables };
+  const secret = command.secret ?? wait.task?.titleHiddenBy ?? wait.task?.descriptionHiddenBy;
+  if (secret !== undefined) {
+    for (const name of Object.keys(variables)) markPath(token.scope, [name], hidden(secret));
+    token.scope.writes.marks?.giveAway(secret);
+  }
   const change = { event: 'completing', index: 0, task: wait.task ?? {}, variables } as const;
   if (author !== null && listenersAt(token, 'completing').length === 0)
     step.historyAt(token, 'userTaskCompleted', author);

@@ -10,7 +10,6 @@ import { namesWrittenBy, outputMappingsOf } from '../../definitions/model/variab
 import { writesOf, type Origin } from '../../definitions/model/variables/variable-writes.ts';
 import { reachedFrom, writeGraphOf } from '../../definitions/model/variables/write-graph.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
-import { declaredIn } from '../../definitions/package/sensitive-names.ts';
 import { ALL_RETURNED } from './copy-sources.ts';
 
 /** The names of fields at any depth, or the whole value. */
@@ -54,11 +53,13 @@ interface Receiver {
 /** Inputs that cannot come near a secret are left out. */
 export function inputUsesOf(processes: readonly ProcessDefinition[]): Record<string, InputUse> {
   const mayHaveSecrets = processes.some(
-    (process) => process.sensitiveNames !== undefined || callsOf(process).length > 0,
+    (process) => process.secrets !== undefined || callsOf(process).length > 0,
   );
   const found = new Map<string, InputUse[]>();
   for (const process of processes) {
-    const transient = declaredIn(process).flatMap(({ name, isTransient }) => (isTransient ? name : []));
+    const transient = [...process.variables.values()].flatMap(({ name, isTransient }) =>
+      isTransient ? name : [],
+    );
     const byId: Receiver = { input: `process ${process.id}`, variables: [], isMerged: true };
     for (const receiver of [byId, ...[...process.nodes.values()].flatMap(receiversOf)]) {
       const { input, variables, hasRedactors = false, node } = receiver;

@@ -135,7 +135,7 @@ export class DeploymentRegistry implements Service {
   #table: RoutingTable = new Map();
   #signature = '';
   #liveIds: ReadonlySet<string> = new Set();
-  #formerSecretIds: ReadonlySet<string> = new Set();
+  #formerSecretIds: ReadonlySet<string> | null = null;
   /** Polls check for instances that started on a retired deployment until this time of `performance.now()`. */
   #lateStartsUntil = -Infinity;
   readonly #polling: Poll;
@@ -168,9 +168,9 @@ export class DeploymentRegistry implements Service {
     return this.#live;
   }
 
-  /** Whether instances were migrated to the deployment with sensitive values of another version. It may have retired. */
+  /** Whether a release before 0.9.0 has migrated instances to the deployment with sensitive values of another version. It may have retired. */
   hasFormerSecrets(deploymentId: string): boolean {
-    return this.#formerSecretIds.has(deploymentId);
+    return this.#formerSecretIds?.has(deploymentId) ?? true;
   }
 
   runnable(): readonly RunnableFiles[] {
@@ -420,13 +420,12 @@ export class DeploymentRegistry implements Service {
     ]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
-    // A mark matters only once the version that the secrets came from has retired, which changes the signature.
-    this.#formerSecretIds = new Set(await listFormerSecrets(this.#options.database));
+    this.#formerSecretIds ??= new Set(await listFormerSecrets(this.#options.database));
     const loaded: LiveDeployment[] = [];
     const published = new Map(this.#live.map(({ id, deployedAt }) => [id, deployedAt.getTime()]));
     for (const row of rows) {
       const model = await this.#modelToServe(row, published.get(row.id) === row.deployedAt.getTime());
-      if (model !== null) loaded.push({ model, hasFormerSecrets: this.hasFormerSecrets(row.id), ...row });
+      if (model !== null) loaded.push({ model, ...row });
     }
     const unreadable = await Promise.all(
       rows

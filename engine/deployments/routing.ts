@@ -27,8 +27,6 @@ export interface LiveDeployment {
   readonly deployedAt: Date;
   /** This counts the deployments of the module from 1. It is known only while some call is bound to a version or tag. */
   readonly versionNumber?: number | undefined;
-  /** Instances were migrated to it with sensitive values of another version. */
-  readonly hasFormerSecrets?: boolean;
   /** The engine made this package for a published contract, or for the channel of a step. It never retires. */
   readonly generatedFor?: 'contract' | 'step' | null;
 }
@@ -215,3 +213,5 @@ export function matchStarts(
   }
   return [];
 }
+
+export type LiveModels = readonly Pick<LiveDeployment, 'model'>[];

@@ -5,8 +5,8 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { spread } from '../../definitions/package/derivations.ts';
-import type { LiveModels } from './plain-deployments.ts';
+import { spread } from './copy-sources.ts';
+import type { LiveModels } from './routing.ts';
 import { summaryOf, tagOf, type ProcessSecrets } from './version-summary.ts';
 
 /** Returns the names that are copied into a sensitive variable by these versions, or by a live process that they may call. */

@@ -13,18 +13,13 @@ import {
   type ProcessDefinition,
 } from '../../definitions/model/model.ts';
 import { hasUserTasks, type PackageModel } from '../../definitions/model/package-model.ts';
+import { declaredSecretsOf } from '../../definitions/model/variables/declarations.ts';
+import { mentionsOf } from '../../definitions/model/variables/mentions.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { callsOf, decisionsIn, tagIn, type Call, type CalledKind } from '../../definitions/package/calls.ts';
-import { spread, type Derivation } from '../../definitions/package/derivations.ts';
 import { formOfReceivers } from '../../definitions/package/report/changes.ts';
-import {
-  ANYTHING,
-  declaredSecretsOf,
-  declaredSensitiveNames,
-  mentionsOf,
-} from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
-import { copySourcesIn } from './copy-sources.ts';
+import { copySourcesIn, spread, type CopySources } from './copy-sources.ts';
 import { inputUsesOf, type InputUse, type SecretCopy } from './hidden-inputs.ts';
 
 /** The value of the binding is null if an expression gives it. */
@@ -34,7 +29,7 @@ export type BoundCall = Omit<Call, 'binding'> & { readonly binding: Pin<string |
 export interface ProcessSecrets {
   readonly id: string;
   readonly declaredSecrets: readonly string[];
-  readonly copySources: readonly Derivation[];
+  readonly copySources: readonly CopySources[];
   /** Only the same version serves these calls. */
   readonly inwardIds: readonly (string | null)[];
   readonly outwardIds: readonly (string | null)[];
@@ -53,10 +48,12 @@ export interface VersionSummary {
   readonly calledIds: readonly (string | null)[];
   /** Those of the called ids that another version may serve. */
   readonly outwardIds: readonly (string | null)[];
-  /** The names that are declared sensitive, and the names of all data derived from them. */
-  readonly sensitiveNames: readonly string[];
-  /** Operators are never shown the values with these names. */
+  /** A process declares a sensitive name, or has a redactor. */
+  readonly hasSecrets: boolean;
+  /** The names that are declared sensitive. */
   readonly hiddenNames: readonly string[];
+  /** The model may derive these names from a secret. */
+  readonly derivedNames: readonly string[];
   readonly processSecrets: readonly ProcessSecrets[];
   readonly secretCopies: readonly SecretCopy[];
   /** The keys are of the type `InputName`. */
@@ -76,6 +73,10 @@ export function summaryOf(model: PackageModel): VersionSummary {
   return getOrAdd(summaries, model, () => summarise(model));
 }
 
+export function hasSecrets({ model }: { readonly model: PackageModel }): boolean {
+  return summaryOf(model).hasSecrets;
+}
+
 /** Gives a model its stored summary, so that `summaryOf` does not compile it. */
 export function keepSummary(model: PackageModel, summary: VersionSummary): void {
   summaries.set(model, summary);
@@ -88,8 +89,10 @@ export function tagOf(model: PackageModel, kind: CalledKind, id: string): string
 
 function summarise(model: PackageModel): VersionSummary {
   const processes = [...model.processes.values()];
-  // All processes of a package have the same set.
-  const sensitiveNames = processes[0]?.sensitiveNames ?? new Set<string>();
+  // All processes of a package have the same declared names.
+  const secrets = processes[0]?.secrets;
+  const hiddenNames = secrets?.names ?? [];
+  const derivedNames = [...new Set(processes.flatMap((each) => [...(each.secrets?.derived.keys() ?? [])]))];
   const tagsOf = (kind: CalledKind, owners: readonly { readonly id: string }[]) =>
     owners.map(({ id }) => [`${kind} ${id}`, tagIn(model, kind, id)] as const);
   const calls = processes.flatMap(callsOf);
@@ -114,12 +117,13 @@ function summarise(model: PackageModel): VersionSummary {
     boundCalls: calls.flatMap(boundCallOf),
     calledIds: processIdsOf(calls),
     outwardIds: processIdsOf(calls.filter(isOutward)),
-    sensitiveNames: [...sensitiveNames],
-    hiddenNames: [...new Set(declaredSensitiveNames(processes))],
+    hasSecrets: secrets !== undefined,
+    hiddenNames,
+    derivedNames,
     processSecrets,
     secretCopies: secretCopiesIn(processSecrets),
     inputUses: inputUsesOf(processes),
-    hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
+    hasSensitiveKey: secrets !== undefined && hasSensitiveKey(model, [...hiddenNames, ...derivedNames]),
     receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),
     hasUserTasks: hasUserTasks(model),
     usedStores: (model.stores ?? []).flatMap(({ name, isUsed }) => (isUsed ? name : [])),
@@ -155,13 +159,14 @@ function boundCallOf({ kind, id, binding }: Call): readonly BoundCall[] {
 }
 
 /** Every alias counts, as a message may compute the same key differently. */
-function hasSensitiveKey(model: PackageModel, names: ReadonlySet<string>): boolean {
-  if (names.size === 0) return false;
+function hasSensitiveKey(model: PackageModel, names: readonly string[]): boolean {
   const nodes = [...model.processes.values()].flatMap((process) => [...process.nodes.values()]);
   const keys = [...nodes.flatMap(keysOf), ...[...model.channels.values()].map(({ dedupKey }) => dedupKey)];
-  return keys.some(
-    (key) => key !== null && (names.has(ANYTHING) || [...mentionsOf(key)].some((name) => names.has(name))),
-  );
+  const hidesPayload = nodes
+    .flatMap(messageTriggersOf)
+    .some(({ source }) => names.includes(source.variable) || (source.rules?.redactors.length ?? 0) > 0);
+  const hidden = new Set([...names, ...(hidesPayload ? ['payload'] : [])]);
+  return keys.some((key) => key !== null && [...mentionsOf(key)].some((name) => hidden.has(name)));
 }
 
 function keysOf(node: FlowNode): readonly (CompiledExpression | null)[] {

@@ -6,26 +6,25 @@ import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { isNoticeId } from '../../base/new-id.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
 import { checkedMessage } from '../codec/checked-message.ts';
 import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
+import { secretHeldBy } from '../codec/sender-marks.ts';
 import { channelOfResult, decodedAhead, deliveryOfResult } from '../codec/task-result.ts';
-import { withoutSpans, WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
-import type { CallError } from '../core/state/snapshot.ts';
+import { CLEAN, hidden, showingFields } from '../core/secrets/mark.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
-import { hasSecrets } from '../deployments/plain-deployments.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
-import type { CallFailure, FindSensitive, Outcome, TaskResult } from '../ports/task-completion.ts';
+import type { Outcome, TaskResult } from '../ports/task-completion.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
-import { shownCodeOf, storedText } from '../tasks/failure-text.ts';
+import { storedText } from '../tasks/failure-text.ts';
+import { secretsOfRow } from '../tasks/row-secrets.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 import { getsCurrentInput } from './current-input.ts';
-import { isNamedCode } from './named-codes.ts';
 import { asNoticeStarts } from './notices/notice-starts.ts';
 
 const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer.from('{}'), isNamed: true };
@@ -34,7 +33,7 @@ export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
   costLimits: CostLimits,
 ): PlanCompletion {
-  return (task, outcome, nowMs, find) => {
+  return (task, outcome, nowMs) => {
     const model = deployments.loadedModel(task.deploymentId);
     const channel = channelOfResult(model, task.channel);
     if (model === undefined || channel === null) {
@@ -50,12 +49,11 @@ export function planCompletion(
       return toCall(task, {
         key: task.idempotencyKey,
         ...outcome,
-        ...codesOf(outcome.code, model, find),
-        ...messagesOf(outcome.message, model, find),
+        message: storedText(outcome.message),
       });
     if (outcome.kind === 'bpmnError') {
       mustBeCall(task);
-      return toCall(task, callErrorOf(task.idempotencyKey, outcome, model, find));
+      return toCall(task, callErrorOf(task.idempotencyKey, outcome));
     }
     if (task.terms.isStep === true && outcome.result === null) return NO_TARGETS;
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
@@ -64,7 +62,7 @@ export function planCompletion(
     const message = withKey(messageOf(model, channel, task, result), publicKeyOf(task.idempotencyKey));
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
-      const answer = withScopes(message, result);
+      const answer = result === null ? echoOf(message, task, model) : withScopes(message, result);
       const stimulus = { kind: 'message', channel: name, key, aliases: [], message: answer } as const;
       return toCall(task, stimulus);
     }
@@ -76,7 +74,7 @@ export function planCompletion(
     const { targets, isBroadcast } = planMessage(
       route,
       starts,
-      message,
+      result === null ? echoOf(message, task, model) : withMarksOfSend(message, task, model),
       new TurnBudget(nowMs, costLimits),
       replyTo,
     );
@@ -88,9 +86,31 @@ export function planCompletion(
   };
 }
 
-function withScopes(given: InboundMessage, result: TaskResult | null): InboundMessage {
-  const message = result?.isNamed === true ? { isNamed: result.isNamed, ...given } : given;
-  if (result?.scoped === undefined) return message;
+/** A request that comes back in place of a result has its own marks. */
+function echoOf(message: InboundMessage, { policy }: TaskRecord, model: PackageModel): InboundMessage {
+  const sent = secretsOfRow(policy, model);
+  if (sent === null) return message;
+  return { ...message, isEcho: true, secrets: { names: sent.names, body: sent.body ?? CLEAN } };
+}
+
+/** The result of a send's task is hidden like a call's answer. It may reach any instance, so it carries its marks. */
+function withMarksOfSend(
+  message: InboundMessage,
+  { policy, channel }: TaskRecord,
+  model: PackageModel,
+): InboundMessage {
+  const sent = secretsOfRow(policy, model);
+  if (sent === null) return message;
+  const whole = hidden(sent.texts ?? secretHeldBy(sent));
+  return {
+    ...message,
+    secrets: { names: [], body: showingFields(whole, channelOfTask(model, channel)?.shows) },
+  };
+}
+
+function withScopes(given: InboundMessage, result: TaskResult): InboundMessage {
+  const message = result.isNamed === true ? { isNamed: result.isNamed, ...given } : given;
+  if (result.scoped === undefined) return message;
   const { variables, local } = result.scoped;
   return { scoped: { variables: decodeVariables(variables), local: decodeVariables(local) }, ...message };
 }
@@ -111,37 +131,14 @@ function mustBeCall(task: TaskRecord): void {
 export function callErrorOf(
   key: string,
   { code, message, variables }: Extract<Outcome, { kind: 'bpmnError' }>,
-  model: PackageModel,
-  find?: FindSensitive,
 ): Extract<InstanceTarget['stimulus'], { kind: 'callError' }> {
   return {
     kind: 'callError',
     key,
-    ...codesOf(code, model, find),
-    ...(message === null ? { message } : messagesOf(message, model, find)),
+    code,
+    message: message === null ? null : storedText(message),
     variables: variables === null ? {} : decodeVariables(variables),
   };
-}
-
-/** A report comes without `find` if this replica had not heard of the task's secrets before the turn. People then get no message. */
-function messagesOf(
-  reported: string,
-  model: PackageModel,
-  find: FindSensitive | undefined,
-): Pick<CallFailure, 'message' | 'shownMessage'> {
-  const message = storedText(reported);
-  if (find !== undefined) return { message, shownMessage: withoutSpans(message, find(message)) };
-  return hasSecrets({ model }) ? { message, shownMessage: WITHHELD_TEXT } : { message };
-}
-
-function codesOf(
-  code: string,
-  model: PackageModel,
-  find: FindSensitive | undefined,
-): Pick<CallError, 'code' | 'shownCode'> {
-  const isUnjudged = find === undefined && hasSecrets({ model }) && !isNamedCode(code, [model]);
-  const shownCode = isUnjudged ? WITHHELD_TEXT : shownCodeOf(code, find);
-  return shownCode === code ? { code } : { code, shownCode };
 }
 
 function toCall({ instanceId }: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {

@@ -8,7 +8,6 @@ import { statusRuleOf, type Connector } from '../../definitions/model/connector.
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
-import { textOfStatus } from '../core/migration/unanswered-calls.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { Delivery, RemoteResponse } from '../ports/transport.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
@@ -53,8 +52,8 @@ export async function connectorStimulus(
       rule.variables === null ? {} : evaluate(rule.variables, `variables of status ${status}`);
     if (!isContext(variables))
       throw failed(`The variables of status ${status} of channel ${channel} are no context.`);
-    const message = textOfStatus(status);
-    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables };
+    const message = `the service answered ${status}`;
+    return { kind: 'callError', key, code: rule.code, message, variables };
   }
   // An empty context writes no variable, where null would overwrite `payload`.
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');

@@ -2,7 +2,9 @@ import { EngineError } from '../../base/engine-error.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
+import { sentMarksOf } from '../codec/sender-marks.ts';
 import type { MessageReader } from '../codec/thread/message-reader.ts';
+import { withheldText } from '../core/secrets/masking.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -32,7 +34,13 @@ import type { Database } from '../store/driver/database.ts';
 import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
 import { deleteSent, lockSent, type SentRow } from '../store/send-queue.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
-import { isPermanentMessageRefusal, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
+import {
+  isPermanentMessageRefusal,
+  keyOfRefused,
+  messageLetter,
+  reasonOf,
+  shownRefusal,
+} from '../turns/dead-letter.ts';
 import { isKeyOfRequest } from '../turns/request-note.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../turns/turn.ts';
@@ -40,6 +48,7 @@ import { commandCause, type Actor } from './command-cause.ts';
 import { DeadLetterReport, type LetterCounts } from './dead-letter-report.ts';
 import { unawaited } from './held/buffered-requests.ts';
 import { startOf, startTarget } from './process-starts.ts';
+import { secretOfRefusal, type LetterAddress } from './refused-secrets.ts';
 import { deliveryOf } from './sent-messages.ts';
 
 export interface DeadLettersOptions {
@@ -122,7 +131,7 @@ export class DeadLetters {
     const letter = messageLetter(
       delivery,
       await keyOfRefused(route, delivery, this.#options.reader, budget()),
-      refusal,
+      withoutSecretKeys(refusal, delivery, this.#options.live()),
     );
     try {
       const [kept] = await insertDeadLetters(database, [letter], maxCount);
@@ -249,8 +258,9 @@ export class DeadLetters {
       return taken;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (isPermanentMessageRefusal(error)) await this.#noteRefusal(letter, error);
-      throw refusalOf(id, error);
+      const refusal = withoutSecretKeys(error, letter, this.#options.live());
+      if (isPermanentMessageRefusal(error)) await this.#noteRefusal(letter, refusal);
+      throw refusalOf(id, forReader(refusal, letter));
     }
   }
 
@@ -309,7 +319,9 @@ export class DeadLetters {
       );
     }
     const signal = signalName === null ? {} : { signal: parseWithValues(body.toString('utf8')) as Value };
-    const target = startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal }));
+    const signalSecrets = sentMarksOf(headers);
+    const given = { trigger: start.trigger, ...signal, ...(signalSecrets && { signalSecrets }) };
+    const target = startTarget(start, startOf(start.startEventId, given));
     const at = headers['scheduled-at'];
     return { ...turnFor(target), dedup: at === undefined ? null : startTimeKey(start, Date.parse(at)) };
   }
@@ -318,7 +330,7 @@ export class DeadLetters {
   async #noteRefusal(letter: DeadLetterRow, error: EngineError): Promise<void> {
     this.#count('refused');
     if (!hasTakenKey(letter) && !lacksBody(letter))
-      await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
+      await refuseDeadLetter(this.#options.database, letter, reasonOf(error, letter.headers));
   }
 
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {
@@ -356,6 +368,26 @@ function takenAs(answer: TurnAnswer): ReplayedLetter | null {
   if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
   const first = answer.kind === 'applied' ? answer.instances[0] : undefined;
   return first === undefined ? null : { instanceId: first.instanceId, isDuplicate: false };
+}
+
+/** The operator who replays a letter is a reader. */
+function forReader(refusal: EngineError, { headers }: DeadLetterRow): EngineError {
+  const message = shownRefusal(refusal, headers);
+  return message === refusal.message ? refusal : withMessage(refusal, message);
+}
+
+function withoutSecretKeys(
+  refusal: EngineError,
+  to: LetterAddress,
+  live: readonly LiveDeployment[],
+): EngineError {
+  const secret = secretOfRefusal(refusal, to, live);
+  return secret === undefined ? refusal : withMessage(refusal, withheldText(secret, 'reason'));
+}
+
+/** The attributes of a refusal may quote the body too. */
+function withMessage({ code, attributes: { retryable } }: EngineError, message: string): EngineError {
+  return new EngineError(code, message, { attributes: retryable === undefined ? {} : { retryable } });
 }
 
 /** Returns a copy of the refusal with the dead letter's id among its attributes. */

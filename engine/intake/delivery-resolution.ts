@@ -7,7 +7,7 @@ import { channelOfResult, deliveryOfResult } from '../codec/task-result.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
-import type { FindSensitive, Outcome, TaskResult } from '../ports/task-completion.ts';
+import type { Outcome, TaskResult } from '../ports/task-completion.ts';
 import type { Sent } from '../ports/transport.ts';
 import { callErrorOf } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
@@ -22,10 +22,9 @@ export async function resolutionStimulus(
   outcome: Exclude<Outcome, { kind: 'callFailed' }>,
   model: PackageModel,
   budget: TurnBudget,
-  find: FindSensitive,
 ): Promise<Extract<Stimulus, { kind: 'message' | 'callError' }>> {
   const { channel, idempotencyKey: key } = call;
-  if (outcome.kind === 'bpmnError') return { ...callErrorOf(key, outcome, model, find), isKept: true };
+  if (outcome.kind === 'bpmnError') return { ...callErrorOf(key, outcome), isKept: true };
   const result: TaskResult = outcome.result ?? { contentType: 'application/json', body: Buffer.from('{}') };
   const settings = channelOfResult(model, channel) ?? { name: channel, codec: null, schemaName: null };
   const decode = (): InboundMessage => checkedMessage(model, settings, deliveryOfResult(call, result));

@@ -56,14 +56,16 @@ const ANSWER_EVENTS: ReadonlySet<string> = new Set([
 
 /** Tells whether a worker's result came after its task was withdrawn or its lock had ended. */
 export function isLateResult({ action }: TaskCall, answer: TurnAnswer): boolean {
-  if (action.kind !== 'completed' && (action.kind !== 'failed' || action.doubt !== 'result-after-stop'))
+  if (action.kind !== 'completed' && (action.kind !== 'failed' || action.hasResultAfterStop !== true))
     return false;
   if (answer.kind === 'refused') return LATE_REPORT_CODES.has(answer.error.code);
   if (answer.kind !== 'applied' && answer.kind !== 'replayed') return false;
   const status = answer.task?.receipt?.status;
   // A rejected result raises its task's incident, unless the task has gone. The answer then names no deployment.
   const hadNoTask = answer.kind === 'applied' && answer.task?.deploymentId === undefined;
-  return status === 'ignored' || (status === 'rejected' && hadNoTask);
+  return (
+    (status === 'ignored' && answer.task?.deploymentId === undefined) || (status === 'rejected' && hadNoTask)
+  );
 }
 
 export async function recordLateResult({ database, log }: Recorder, call: TaskCall): Promise<void> {

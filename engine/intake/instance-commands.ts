@@ -86,7 +86,8 @@ export class InstanceCommands {
 
   /** Returns the changes that the command would make, without writing anything. */
   async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
-    return previewOf(await this.#dryTurn(instanceId, stimulus));
+    const given = 'variables' in stimulus ? stimulus.variables : {};
+    return previewOf(await this.#dryTurn(instanceId, stimulus), given);
   }
 
   async #dryTurn(instanceId: string, stimulus: CommandStimulus): Promise<DryTurn> {

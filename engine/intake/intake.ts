@@ -14,6 +14,7 @@ import { TurnBudget } from '../../definitions/feel.ts';
 import { UNAWAITED_HEADER } from '../codec/decode.ts';
 import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
+import { withoutSentMarks, withSentMarks } from '../codec/sender-marks.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
 import { bufferLimitsOf } from '../commit/read/buffer-state.ts';
@@ -23,7 +24,6 @@ import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
-import { withPublicKey } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
@@ -81,7 +81,7 @@ import { acceptRequest, failRequest } from './request-endings.ts';
 import { StartRequests } from './requests/start-requests.ts';
 import { requireRoute } from './require-route.ts';
 import { Reruns } from './rerun/reruns.ts';
-import { responseTurn } from './response-turn.ts';
+import { relayedDelivery, responseTurn } from './response-turn.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
@@ -364,7 +364,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return outcome;
   }
 
-  async #deliver(delivery: InboundDelivery, arrival: Arrival): Promise<InboundOutcome | BufferedOutcome> {
+  async #deliver(given: InboundDelivery, arrival: Arrival): Promise<InboundOutcome | BufferedOutcome> {
+    const delivery = withoutSentMarks(given);
     const route = this.#routeOf(delivery);
     // Capacity is checked first, because decoding would be the most expensive part of a refusal.
     this.#queue.admitNew();
@@ -450,15 +451,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     delivery: Delivery,
     response: Parameters<LoopbackPort['deliverFromOutbox']>[1],
   ): Promise<SettledTurn> {
-    const { tenant, module, channel, idempotencyKey } = withPublicKey(delivery);
-    const inbound: InboundDelivery = {
-      tenant,
-      module,
-      channel,
-      headers: { ...(response?.headers ?? delivery.headers), 'idempotency-key': idempotencyKey },
-      contentType: response === null ? delivery.contentType : response.contentType,
-      body: response?.body ?? delivery.body,
-    };
+    const inbound = await relayedDelivery(this.#options.deployments, delivery, response);
     const route = this.#routeOf(inbound, response !== null);
     const deps = { ...this.#publicationDeps(), ...this.#options, reader: this.#reader };
     const request =
@@ -500,7 +493,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const isAwaited = arrival === 'stored' ? !(UNAWAITED_HEADER in delivery.headers) : arrival === 'awaited';
     const requestId =
       isAwaited && ackMode === 'on-complete' ? requestIdOf(route.channel, replyTo.dedupKey) : null;
-    const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
+    const keyExpression = starts[0]?.source.dedupKey ?? route.channel.dedupKey;
+    const plain = withSentMarks(withKey(message, key, keyExpression), delivery.headers);
     const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = this.#options.deployments.holds.finding(route, () =>
       planMessage(route, starts, keyed, budget, replyTo),

@@ -9,6 +9,7 @@ import { newId } from '../../base/new-id.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
+import type { Secrets } from '../core/secrets/mark-types.ts';
 import type { Position } from '../core/state/position.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
@@ -256,7 +257,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   }
 
   async deliverSignal(signal: DueSignal): Promise<SettledSignal> {
-    const { id, name, payload, tenant, target } = signal;
+    const { id, name, payload, secrets, tenant, target } = signal;
     const answer = await this.#submitTrigger({
       // The signals of one instance share a shard key, so they arrive in the order of their throws.
       shardKey: target.kind === 'instance' ? target.instanceId : String(id),
@@ -264,7 +265,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       settles: {
         kind: 'signal',
         id,
-        start: target.kind === 'start' ? { ...target, tenant, name, payload } : null,
+        start: target.kind === 'start' ? { ...target, tenant, name, payload, secrets } : null,
       },
       targets: [signalTarget(signal)],
       isBroadcast: false,
@@ -336,6 +337,7 @@ export function startOf(
   }: {
     readonly trigger?: number;
     readonly signal?: Value;
+    readonly signalSecrets?: Secrets;
     readonly variables?: Context;
     readonly trace?: TraceContext;
     readonly position?: Position;
@@ -352,12 +354,14 @@ export function startTarget(
   return { kind: 'start', instanceId: newId(), tenant, module, deploymentId, processId, stimulus };
 }
 
-function signalTarget({ target, tenant, name, payload, trace }: DueSignal): Target {
+function signalTarget({ target, tenant, name, payload, secrets, trace }: DueSignal): Target {
   const value = parseWithValues(payload) as Value;
   const traced = trace && { trace };
   if (target.kind === 'instance') {
-    return instanceTarget(target.instanceId, { kind: 'signal', name, payload: value, ...traced });
+    const marked = secrets && { secrets };
+    return instanceTarget(target.instanceId, { kind: 'signal', name, payload: value, ...marked, ...traced });
   }
   const { startEventId, trigger } = target;
-  return startTarget({ tenant, ...target }, startOf(startEventId, { trigger, signal: value, ...traced }));
+  const given = { trigger, signal: value, ...(secrets && { signalSecrets: secrets }), ...traced };
+  return startTarget({ tenant, ...target }, startOf(startEventId, given));
 }

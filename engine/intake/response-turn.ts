@@ -1,11 +1,13 @@
-/** Builds the turn for a remote service's response, which may reach only the call that sent the request. */
+/** Takes in what the relay brings: a message on a `local` channel, or a remote service's response. */
 import { withKey } from '../codec/dedup.ts';
+import { marksHeader } from '../codec/sender-marks.ts';
 import type { MessageReader } from '../codec/thread/message-reader.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { Delivery, InboundDelivery, RemoteResponse } from '../ports/transport.ts';
+import { secretsOfRow } from '../tasks/row-secrets.ts';
 import { instanceTarget, keptIfFailed } from '../turns/turn-answers.ts';
 import { turnFor, type InstanceTarget, type TurnRequest } from '../turns/turn.ts';
 import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
@@ -16,6 +18,20 @@ interface ResponseDeps extends Pick<PublicationDeps, 'decode' | 'budget'> {
   readonly reader: MessageReader;
 }
 
+/** Without a response, the request itself arrives, with the marks of its sender. */
+export async function relayedDelivery(
+  deployments: DeploymentRegistry,
+  delivery: Delivery,
+  response: RemoteResponse | null,
+): Promise<InboundDelivery> {
+  const { tenant, module, channel, idempotencyKey, deploymentId } = withPublicKey(delivery);
+  const { headers, contentType, body } = response ?? delivery;
+  const marks = response === null ? secretsOfRow(delivery, await deployments.lazyModel(deploymentId)) : null;
+  const all = { ...headers, ...marksHeader(marks), 'idempotency-key': idempotencyKey };
+  return { tenant, module, channel, headers: all, contentType, body };
+}
+
+/** A response may reach only the call that sent the request. */
 export async function responseTurn(
   deps: ResponseDeps,
   route: ChannelRoute,

@@ -1,4 +1,5 @@
 /** Makes turns of the messages in the send queue, so that they share commits and still take effect in their order. */
+import { withoutSentMarks } from '../codec/sender-marks.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { isLackOfRoom } from '../scheduler/refusal.ts';
@@ -129,7 +130,7 @@ export function deliveryOf({ tenant, module, channel, headers, body }: SentRow):
       : value,
   ]);
   const contentType = headers['content-type'] ?? 'application/json';
-  return {
+  return withoutSentMarks({
     tenant,
     module,
     channel,
@@ -137,5 +138,5 @@ export function deliveryOf({ tenant, module, channel, headers, body }: SentRow):
     contentType,
     body,
     hasSendersKey: true,
-  };
+  });
 }

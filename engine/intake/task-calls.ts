@@ -4,26 +4,31 @@
  * C1 A decision that concerns only the task is one statement, which applies only if the row has not changed since it was judged.
  * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
  * C3 A refused call fails no other call.
- * C4 If a failure or a BPMN error may quote a sensitive value, its task's secrets are read before it is decided.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import {
   byNoWorker,
-  outcomeOf,
   type CurrentTasks,
   type MarkedTask,
-  type FindSensitive,
   type HandedTask,
   type TaskAnswer,
   type TaskCall,
   type TaskCallPort,
   type TaskWithBody,
 } from '../ports/task-completion.ts';
+import type { TextHiding } from '../ports/text-hiding.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
-import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
+import {
+  endAttempt,
+  firesWait,
+  type AttemptEnd,
+  type Decision,
+  type EndRules,
+} from '../tasks/end-attempt.ts';
 import { knownTask, mayRepeat, withReceipts, type KnownTasks } from '../tasks/known-tasks.ts';
 import { markNeededResults } from '../tasks/needed-results.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
@@ -32,11 +37,10 @@ import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
 import { withCurrentInput, type CurrentInputDeps } from './current-input.ts';
 import { isLateResult, recordLateResult } from './dropped-results.ts';
-import type { SensitiveDeps } from './instance-secrets.ts';
-import { RequestSecrets } from './request-secrets.ts';
+import { textHiding, type TextHidingDeployments } from './reported-texts.ts';
 
 export interface TaskCallsOptions extends CurrentInputDeps {
-  readonly deployments: CurrentInputDeps['deployments'] & SensitiveDeps['deployments'];
+  readonly deployments: CurrentInputDeps['deployments'] & TextHidingDeployments;
   readonly remembered: RowCache;
   readonly retryDefaults: RetryDefaults;
   readonly submit: SubmitTurn;
@@ -50,14 +54,12 @@ export interface TaskCallsOptions extends CurrentInputDeps {
 type Answers = Map<TaskCall, TurnAnswer>;
 
 export class TaskCalls implements TaskCallPort {
-  readonly secrets: RequestSecrets;
+  readonly secrets: TextHiding;
   readonly #options: TaskCallsOptions;
-  /** Holds the result of C4 for each failure that has been looked at. */
-  readonly #finders = new WeakMap<TaskCall, FindSensitive | undefined>();
 
   constructor(options: TaskCallsOptions) {
     this.#options = options;
-    this.secrets = new RequestSecrets(options);
+    this.secrets = textHiding(options.deployments);
   }
 
   markNeededResults(tasks: readonly MarkedTask[]): Promise<void> | null {
@@ -103,7 +105,6 @@ export class TaskCalls implements TaskCallPort {
 
   async #answer(call: TaskCall, answers: Promise<Answers> | null, shardKey: string): Promise<TaskAnswer> {
     const early = answers === null ? undefined : (await answers).get(call);
-    if (early === undefined && this.#lacksFinder(call)) await this.#read([call]);
     const answer = early ?? (await this.#turn(call, shardKey));
     if (isLateResult(call, answer)) await recordLateResult(this.#options, call);
     return this.#ended(call, answer);
@@ -116,7 +117,7 @@ export class TaskCalls implements TaskCallPort {
   }
 
   #turn(call: TaskCall, shardKey: string): Promise<TurnAnswer> {
-    const settles = { kind: 'task', ...this.#withFinder(call) } as const;
+    const settles = { kind: 'task', ...call } as const;
     return this.#options.submit({ shardKey, dedup: null, settles, targets: [], isBroadcast: false });
   }
 
@@ -128,9 +129,9 @@ export class TaskCalls implements TaskCallPort {
     for (const { taskId } of calls) remembered.forgetTask(taskId);
     try {
       const { known, readMs } = await this.#read(calls);
-      const rules = this.#rules(readMs);
+      const rules = this.#rules(readMs, await this.#modelsOf(known, calls));
       const decisions = calls.map((call) => {
-        const decision = endAttempt(knownTask(known, call.taskId), this.#withFinder(call), rules);
+        const decision = endAttempt(knownTask(known, call.taskId), call, rules);
         if (decision.kind !== 'end' && decision.kind !== 'invalid') answers.set(call, decision);
         return decision.kind === 'end' ? { ...decision, call } : decision;
       });
@@ -150,49 +151,39 @@ export class TaskCalls implements TaskCallPort {
       calls.map(({ taskId }) => taskId),
     );
     const known = await withReceipts(database, rows, calls, mayRepeat);
-    for (const call of calls) {
-      if (!this.#lacksFinder(call)) continue;
-      const isSensitive = await this.secrets.needsFinder(knownTask(known, call.taskId));
-      this.#finders.set(call, isSensitive ? await this.secrets.finderFor(call.taskId) : undefined);
-    }
     return { known, readMs: rows[0]?.readMs ?? NaN };
   }
 
-  #lacksFinder(call: TaskCall): boolean {
-    if (this.#finders.has(call)) return false;
-    if (call.action.kind === 'failed') return true;
-    // An outcome needs no read of its own before its turn, so only a task that may have secrets gets one.
-    const outcome = outcomeOf(call);
-    if (outcome === null || outcome.kind === 'completed') return false;
-    if (this.#options.remembered.hasSecrets(call.taskId)) return true;
-    return this.secrets.isInUse && !this.secrets.isKnownPlain(call.taskId);
-  }
-
-  #withFinder(call: TaskCall): TaskCall {
-    const findSensitive = this.#finders.get(call);
-    return findSensitive === undefined ? call : { findSensitive, ...call };
+  /** Leaves out a deployment that this replica cannot read. */
+  async #modelsOf(known: KnownTasks, calls: readonly TaskCall[]): Promise<EndRules['models']> {
+    const models = new Map<string, PackageModel>();
+    for (const { taskId } of calls) {
+      const { task, receipts } = knownTask(known, taskId);
+      const id = task?.deploymentId ?? receipts[0]?.deploymentId ?? null;
+      const model = id === null ? null : await this.#options.deployments.lazyModel(id);
+      if (model !== null) models.set(model.deploymentId, model);
+    }
+    return models;
   }
 
   async #write(decisions: readonly Decision[], answers: Answers): Promise<void> {
     const ends = decisions.filter(concernsOnlyTask);
     if (ends.length === 0) return;
     const written = await endAttempts(this.#options.database, ends);
-    if (ends.some(isCaught)) this.#options.timerDue();
+    if (ends.some(firesWait)) this.#options.timerDue();
     for (const { call, facts } of ends)
       if (written.has(call.taskId)) answers.set(call, { kind: 'applied', instances: [], task: facts });
   }
 
-  #rules(nowMs: number): EndRules {
+  #rules(nowMs: number, models: EndRules['models']): EndRules {
     return {
       nowMs,
       retryDefaults: this.#options.retryDefaults,
       planCompletion: noOutcome,
-      models: NO_MODELS,
+      models,
     };
   }
 }
-
-const NO_MODELS: EndRules['models'] = new Map();
 
 function noOutcome(): never {
   throw new InvariantError('an outcome was decided without a turn');
@@ -209,8 +200,6 @@ function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
   const { task, isTerminal } = decision.next;
   if (task.terms.isStep === true && (isTerminal || task.state === 'failed')) return false;
-  // The incident needs the last error without its hidden parts, and only a turn reads that error.
-  if (decision.call.action.kind === 'exhaust' && task.policy.hidden?.message) return false;
   return decision.plan.settlesOnly;
 }
 

@@ -1,5 +1,6 @@
 /** The port through which the pull transport ends the attempts of tasks. */
 import type { Excess, ExcessOwner } from '../../base/operate/ceiling-excess.ts';
+import type { TextHiding } from './text-hiding.ts';
 import type { OutgoingRow, Sent } from './transport.ts';
 
 export interface TaskResult {
@@ -23,7 +24,7 @@ export interface LockProof {
 /** A report identifies the worker and the attempt whose outcome it carries. */
 export interface TaskReport extends LockProof {
   readonly completionId: string | null;
-  /** Treats any task as if it had `bad-result: terminal`. */
+  /** Treats any task as if it had `bad-result: terminal`. A report for an interrupted call is taken, but its receipt says `ignored`. */
   readonly isStrict?: true | undefined;
 }
 
@@ -47,10 +48,6 @@ export interface TaskBpmnError extends TaskReport {
 export const FAILURE_KINDS = ['not_started', 'failed', 'unknown'] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
-/** The reasons why the outcome of a failure is unknown, from the weakest to the strongest. The core's `Doubt` explains them. */
-export const DOUBTS = ['unstated', 'unanswered', 'result-after-stop'] as const;
-export type Doubt = (typeof DOUBTS)[number];
-
 /** A worker's report of a failure. Its strings are not yet cut or redacted. */
 export interface Failed {
   readonly kind: 'failed';
@@ -59,8 +56,8 @@ export interface Failed {
   readonly details: string | null;
   /** This says whether the failed attempt had an effect. Null counts as `unknown`. */
   readonly outcome: FailureKind | null;
-  /** This says why the outcome is unknown. It counts only for a call that can be undone. */
-  readonly doubt?: Doubt | undefined;
+  /** The worker has returned a result although it was told to stop. */
+  readonly hasResultAfterStop?: boolean | undefined;
   /** The retries that are left after this failure. Null means one fewer than before. */
   readonly retries: number | null;
   /** The worker has said that the task's own input is wrong, so the failure says nothing about its service. */
@@ -83,11 +80,10 @@ export type Outcome =
 export interface CallFailure {
   readonly code: string;
   readonly message: string;
-  /** The message without the sensitive values that it quotes. */
-  readonly shownMessage?: string;
   /** The next attempt waits at least this long. */
   readonly minDelayMs?: number;
-  readonly doubt?: Doubt;
+  /** The attempt may have had its effect. */
+  readonly isInDoubt?: true;
 }
 
 export interface Unlocked {
@@ -110,29 +106,15 @@ export type Repair =
       readonly kind: 'rearm';
       readonly retries: number;
       readonly replay?: TaskReplay | undefined;
-      /** The retry is refused if the task has had another attempt since the caller looked at this one. */
-      readonly generation?: number | null;
+      /** The retry is one of many, so it is refused if the task needs a decision (`store/tasks/doubt.ts`). */
+      readonly keepsDoubt?: boolean;
     }
   /** A new task replaces this one. Its call evaluates the input again, so it also has a new idempotency key. */
-  | { readonly kind: 'renew'; readonly actor: string | null }
+  | { readonly kind: 'renew'; readonly actor: string | null; readonly keepsDoubt?: boolean }
   | ({ readonly kind: 'resolve' } & Omit<TaskResolution, 'taskId'>);
 
 export interface TaskCall extends TaskReport {
   readonly action: Ending | Repair;
-  /** A failure or a BPMN error has this if its text or its code may quote a sensitive value. */
-  readonly findSensitive?: FindSensitive | undefined;
-}
-
-/** Returns the positions of the sensitive values in a text, in order. A `code` that the model names has none. */
-export type FindSensitive = (text: string, kind?: 'code') => readonly (readonly [from: number, to: number])[];
-
-/** Hides sensitive values in a worker's progress notes and published values. */
-export interface NoteHiding {
-  /** The task needs no hiding if it belongs to one of these deployments. For any other, ask `needsHiding`. */
-  plainDeploymentIdsFor(taskId: string): readonly string[];
-  needsHiding(deploymentId: string): Promise<boolean>;
-  /** Returns the JSON to store. Each item of a `list` is a note of its own. */
-  hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string>;
 }
 
 export function byNoWorker(taskId: string, action: TaskCall['action']): TaskCall {
@@ -251,7 +233,7 @@ export interface CurrentTasks<Task> {
 }
 
 export interface TaskCallPort {
-  readonly secrets: NoteHiding;
+  readonly secrets: TextHiding;
   /** Marks the tasks whose calls have an `output`. Returns null if it is done at once. */
   markNeededResults(tasks: readonly MarkedTask[]): Promise<void> | null;
   /** Gives tasks the variables of this moment, where their process has that rule. Returns null if none has. */

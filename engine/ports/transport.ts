@@ -9,6 +9,7 @@
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
 import type { Handshake } from '../../base/http/channel-query.ts';
+import type { RequestSecrets } from '../core/secrets/mark-types.ts';
 import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
@@ -76,10 +77,8 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly undoableCall?: UndoableCall | null;
   /** The `retry` of a call or of its service. Any other delivery follows the operator's settings. */
   readonly retry?: DeliveryRetry | null;
-  /** The body of a send quoted this many sensitive values when it was stored. */
-  readonly quotedCount?: number | null;
-  /** The sending instance has sensitive values. */
-  readonly hasSecrets?: true | null;
+  /** The marks of the request, if its instance has any. */
+  readonly secrets?: RequestSecrets | null;
   /** Every request over HTTP has terms, and no other delivery. */
   readonly terms?: DeliveryTerms | null;
   /** An earlier attempt may have had its effect. The first such attempt began this long before the claim. */

@@ -1,32 +1,21 @@
 /**
- * Decides what an attempt of a delivery has done at the remote service, and what follows. These functions are pure.
+ * Translates an attempt of a delivery to and from `ports/next-attempt.ts`. These functions are pure.
  *
- * A1 A failed attempt is repeated with backoff and jitter, until the call's `retry` or the operator's ceiling allows no more.
- * A2 An attempt that this replica could not make counts towards no limit, and neither does a free probe of a circuit.
- * A3 With `effect: once`, an attempt in doubt is the last one.
- * A4 A request in doubt is not sent after the lifetime of its key, or to another address.
- * A5 Over HTTP, a refusal in doubt goes to a person, because a handler would take it for work not done.
+ * A1 A request in doubt is not sent after the lifetime of its key, or to another address.
+ * A2 Over HTTP, a refusal in doubt goes to a person, because a handler would take it for work not done.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
-import type { Address, Delivery, DeliveryFailure, DeliveryResult } from '../ports/transport.ts';
+import { nextAttempt, type EndedAttempt, type NextAttempt } from '../ports/next-attempt.ts';
+import type { Address, Delivery, DeliveryFailure } from '../ports/transport.ts';
 
-/**
- * - `completed`: the service has taken the request.
- * - `failed`: it has not done the work.
- * - `unknown`: it may have done the work.
- * - `untried`: this replica could not make the request.
- * - `lost`: an earlier attempt has no known outcome, and no further request is allowed.
- */
-export type AttemptOutcome = 'completed' | 'failed' | 'unknown' | 'untried' | 'lost';
-
-export function outcomeOf({ terms }: Delivery, result: DeliveryResult): AttemptOutcome {
-  if (!('error' in result)) return 'completed';
-  if (result.isUntried === true) return 'untried';
-  if (result.isWithheld === true) return 'lost';
-  return (result.mayHaveArrived ?? result.isAmbiguous) && terms?.isReadOnly !== true ? 'unknown' : 'failed';
+/** A withheld request has no outcome of its own. */
+export function outcomeOf({ terms }: Delivery, failure: DeliveryFailure): EndedAttempt['outcome'] {
+  if (failure.isUntried === true) return 'untried';
+  const mayHaveArrived = failure.isWithheld !== true && (failure.mayHaveArrived ?? failure.isAmbiguous);
+  return mayHaveArrived === true && terms?.isReadOnly !== true ? 'unknown' : 'not-done';
 }
 
 /** Describes a failure of the engine itself. One with a `code` is permanent, and any other is retried. */
@@ -43,13 +32,6 @@ export interface RetryRules {
   readonly callJitter?: () => number;
 }
 
-export interface NextAttempt {
-  readonly kind: 'retry';
-  readonly delayMs: number;
-  /** The attempt that has ended counts towards no limit. */
-  readonly isFree: boolean;
-}
-
 export interface GivingUp {
   readonly kind: 'give-up';
   readonly code: string;
@@ -59,7 +41,7 @@ export interface GivingUp {
   readonly isInDoubt: boolean;
 }
 
-export const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
+const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
 const LOST = 'its outcome was lost, as when a replica is killed';
 const UNJUDGED = 'an earlier attempt has failed in doubt, or its replica was lost';
 const REDIRECTED =
@@ -86,70 +68,58 @@ export function withheldResultOf(delivery: Delivery, address?: Address): Deliver
   return { kind: 'refused', isWithheld: true, code: 'SUTRA.OUTBOX.KEY_EXPIRED', error };
 }
 
-/** Tells whether only a success or a conclusive refusal decides the delivery while an attempt is in doubt. That holds over HTTP. */
-export function heedsDoubt({ terms = null }: Delivery): boolean {
-  return terms !== null;
-}
-
-/** Tells whether this attempt or an earlier one may have had its effect. */
-export function isLeftInDoubt(delivery: Delivery, failure: DeliveryFailure): boolean {
-  if (failure.isConclusive === true) return false;
-  return (delivery.doubtMs ?? null) !== null || outcomeOf(delivery, failure) === 'unknown';
-}
-
 /** Decides whether and when a delivery is tried again after an attempt without a usable response. */
 export function afterFailure(
   delivery: Delivery,
   failure: DeliveryFailure,
   rules: RetryRules,
-): NextAttempt | GivingUp {
-  const { attempt, terms, retry: own = null, freeAttempts = 0 } = delivery;
-  const isInDoubt = isLeftInDoubt(delivery, failure);
-  const keepsKey = isInDoubt && heedsDoubt(delivery);
-  const giveUp = (code: string, error: string, mayBeHandled = false): GivingUp => ({
-    kind: 'give-up',
-    code,
-    error,
-    mayBeHandled,
-    isInDoubt,
-  });
-  const { error, code } = failure;
-  if (isInDoubt && terms?.isOnce === true)
-    return giveUp(OUTCOME_UNKNOWN, `the request may have had its effect, and has effect: once: ${error}`);
-  if (failure.kind === 'refused') {
-    if (code !== undefined) return giveUp(code, error);
-    if (keepsKey)
-      return giveUp(OUTCOME_UNKNOWN, `an attempt may have had its effect, and the last one failed: ${error}`);
-    return giveUp('SUTRA.OUTBOX.REFUSED', error, failure.mayHaveArrived !== true);
-  }
+): Extract<NextAttempt, { kind: 'retry' }> | GivingUp {
+  const { attempt, terms = null, doubtMs = null, freeAttempts = 0 } = delivery;
+  const { error, code, isConclusive = false } = failure;
+  const ownAttempts = delivery.retry?.maxAttempts ?? Infinity;
+  const maxAttempts = Math.min(rules.retry.maxAttempts ?? Infinity, ownAttempts - freeAttempts);
   const isOfService = (failure.isUntried ?? failure.isWithheld ?? failure.isOfEngine) === undefined;
-  const probeDelayMs = isOfService ? (delivery.probe?.delayMs ?? null) : null;
-  const isFree = failure.isUntried === true || probeDelayMs !== null;
-  const maxAttempts = Math.min(
-    rules.retry.maxAttempts ?? Infinity,
-    (own?.maxAttempts ?? Infinity) - freeAttempts,
-  );
-  if (!isFree && attempt - freeAttempts >= maxAttempts) {
-    const last = Math.min(attempt, own?.maxAttempts ?? Infinity) - freeAttempts;
-    const doubt = keepsKey ? ', and the request may have had its effect' : '';
-    const text = `attempt ${String(last)} of at most ${String(maxAttempts)} failed${doubt}: ${error}`;
-    return giveUp('SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', text, failure.isOfEngine !== true);
+  const outcome = isConclusive ? 'not-done' : outcomeOf(delivery, failure);
+  const wasInDoubt = doubtMs !== null && !isConclusive;
+  const next = nextAttempt({
+    outcome,
+    wasInDoubt,
+    isOnce: terms?.isOnce === true,
+    isRefused: failure.kind === 'refused',
+    attemptsLeft: maxAttempts - (attempt - freeAttempts),
+    delayMs: failure.kind === 'retry' ? delayOf(delivery, failure, rules) : 0,
+    probeDelayMs: isOfService ? (delivery.probe?.delayMs ?? null) : null,
+  });
+  const isInDoubt = wasInDoubt || outcome === 'unknown';
+  if (next.kind === 'retry') {
+    // The claim after the end of the key's lifetime raises the incident, which must not wait for a long backoff.
+    const keyLeftMs = isInDoubt ? (terms?.keyLifetimeMs ?? Infinity) - (doubtMs ?? 0) : Infinity;
+    return { ...next, delayMs: Math.min(next.delayMs, Math.ceil(keyLeftMs)) };
   }
-  const delayMs =
-    failure.isUntried === true
-      ? backoffDelayMs(rules.retry, attempt, rules.random)
-      : Math.max(delayOf(delivery, failure, rules), probeDelayMs ?? 0);
-  // The claim after the end of the key's lifetime raises the incident, which must not wait for a long backoff.
-  const keyLeftMs = isInDoubt ? (terms?.keyLifetimeMs ?? Infinity) - (delivery.doubtMs ?? 0) : Infinity;
-  return { kind: 'retry', delayMs: Math.min(delayMs, Math.ceil(keyLeftMs)), isFree };
+  const ending = { kind: 'give-up', code: OUTCOME_UNKNOWN, error, mayBeHandled: false, isInDoubt } as const;
+  // Only a request over HTTP has terms.
+  const keepsKey = isInDoubt && terms !== null;
+  if (next.kind === 'unknown')
+    return { ...ending, error: `the request may have had its effect, and has effect: once: ${error}` };
+  if (next.kind === 'exhausted') {
+    const doubt = keepsKey ? ', and the request may have had its effect' : '';
+    const text = `attempt ${Math.min(attempt, ownAttempts) - freeAttempts} of at most ${maxAttempts} failed${doubt}: ${error}`;
+    const mayBeHandled = failure.isOfEngine !== true;
+    return { ...ending, code: 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', error: text, mayBeHandled };
+  }
+  if (code !== undefined) return { ...ending, code };
+  if (keepsKey)
+    return { ...ending, error: `an attempt may have had its effect, and the last one failed: ${error}` };
+  return { ...ending, code: 'SUTRA.OUTBOX.REFUSED', mayBeHandled: failure.mayHaveArrived !== true };
 }
 
 /** The delay that the service asks for counts only up to the longest backoff, so that it cannot postpone a delivery indefinitely. */
 function delayOf(
   { attempt, freeAttempts = 0, retry: own = null }: Delivery,
-  { retryAfterMs }: Extract<DeliveryFailure, { kind: 'retry' }>,
+  { retryAfterMs, isUntried }: Extract<DeliveryFailure, { kind: 'retry' }>,
   { retry, random, callJitter = random }: RetryRules,
 ): number {
+  if (isUntried === true) return backoffDelayMs(retry, attempt, random);
   const failures = Math.max(attempt - freeAttempts, 1);
   const scheduledMs =
     own === null ? backoffDelayMs(retry, failures, random) : backoffMs(own, failures, callJitter());

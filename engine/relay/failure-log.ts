@@ -19,7 +19,7 @@ export class FailureLog {
     this.#log = log;
   }
 
-  /** @param error the error as it is stored */
+  /** @param error the error as readers get it */
   note(delivery: Delivery, error: string): void {
     const { id: deliveryId, tenant, module, channel, instanceId, elementId, attempt } = delivery;
     if (attempt < FIRST_LOGGED_ATTEMPT) return;

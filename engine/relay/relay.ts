@@ -16,6 +16,7 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
+import type { TextHiding } from '../ports/text-hiding.ts';
 import type { Sink, Transport } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -27,7 +28,6 @@ import type { LoopbackPort } from '../turns/ports.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import type { RequestLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
-import type { ErrorHiding } from './settlement.ts';
 import { tracedSink } from './traced-sink.ts';
 
 /** The relay backs off like this while due rows are locked by others. */
@@ -40,7 +40,7 @@ export interface RelayOptions extends Pick<DeliveryPassOptions, 'onGateFreed'> {
   readonly database: Database;
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
-  readonly secrets?: ErrorHiding;
+  readonly secrets?: TextHiding;
   readonly settings: Settings['outbox'];
   readonly tracer?: Tracer | null;
   readonly meter: Meter;

@@ -11,9 +11,9 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { TextHiding } from '../ports/text-hiding.ts';
 import type { Delivery, DeliveryFailure } from '../ports/transport.ts';
 import { isOutage } from '../scheduler/refusal.ts';
-import { markDeliveryInDoubt } from '../store/instances/interrupted-calls.ts';
 import {
   countCurrentAttempts,
   poisonDeliveries,
@@ -25,29 +25,18 @@ import {
 } from '../store/outbox/delivery.ts';
 import { clearDeliveryDoubt } from '../store/outbox/doubt.ts';
 import { deleteOutboxRows } from '../store/outbox/outbox.ts';
+import { shownDeliveryError } from '../store/tasks/hidden-errors.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
-import {
-  afterFailure,
-  heedsDoubt,
-  isLeftInDoubt,
-  outcomeOf,
-  type GivingUp,
-  type RetryRules,
-} from './attempt-outcome.ts';
+import { afterFailure, outcomeOf, type GivingUp, type RetryRules } from './attempt-outcome.ts';
 import { Batcher } from './batcher.ts';
 import { FailureLog } from './failure-log.ts';
 
 /** One statement settles at most this many rows. It is a guess, far above the number of requests in flight. */
 const MAX_BATCH = 500;
 
-/** Takes sensitive values out of a delivery's error before it is stored. */
-export interface ErrorHiding {
-  hiddenError(delivery: Delivery, error: string): Promise<string>;
-}
-
 export interface SettlementOptions extends RetryRules {
-  readonly secrets?: ErrorHiding | undefined;
+  readonly secrets?: TextHiding | undefined;
   readonly transport: string;
   readonly runner: StatementRunner;
   readonly loopback: LoopbackPort;
@@ -93,27 +82,18 @@ export class Settlement {
   /** Stores an attempt that has brought no usable response (E1). */
   async failed(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
     const { id, attempt } = delivery;
-    const outcome = outcomeOf(delivery, failure);
     const next = afterFailure(delivery, failure, this.#options);
-    await this.#noteDoubt(delivery, failure);
-    const ended = { id, attempt, isUnknown: outcome === 'unknown' };
+    if (failure.isConclusive === true && (delivery.doubtMs ?? null) !== null)
+      await clearDeliveryDoubt(this.#options.runner, id, attempt);
+    const ended = { id, attempt, isUnknown: outcomeOf(delivery, failure) === 'unknown' };
     if (next.kind === 'give-up')
-      return this.#giveUp(delivery, next, { ...ended, isFree: outcome === 'lost' });
+      return this.#giveUp(delivery, next, { ...ended, isFree: failure.isWithheld === true });
     const { delayMs, isFree } = next;
-    const error = await this.#hidden(delivery, failure.error);
+    const { error, shownError = error } = await this.#errorsOf(delivery, failure.error);
     await this.#reschedules.submit({ ...ended, isFree, delayMs, error });
     this.#count('sutra_outbox_retried_total');
-    this.#failureLog.note(delivery, error);
+    this.#failureLog.note(delivery, shownError);
     this.#options.wakeIn(delayMs);
-  }
-
-  /** The turn that takes a failure reads the row before it is settled, so a saga's doubt is stored first. */
-  async #noteDoubt(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
-    const { id, attempt, expectsAnswer, doubtMs = null } = delivery;
-    const { runner } = this.#options;
-    const isInDoubt = heedsDoubt(delivery) ? isLeftInDoubt(delivery, failure) : failure.mayHaveArrived;
-    if (failure.isConclusive === true && doubtMs !== null) await clearDeliveryDoubt(runner, id, attempt);
-    else if (isInDoubt === true && expectsAnswer) await markDeliveryInDoubt(runner, id);
   }
 
   /** Raises an incident, unless the call's own retry policy or handler takes over (E3, E4). */
@@ -122,23 +102,25 @@ export class Settlement {
     { code, error, mayBeHandled, isInDoubt }: GivingUp,
     ended: Omit<FailedAttempt, 'error'>,
   ): Promise<void> {
-    const hidden = await this.#hidden(delivery, error);
     if (delivery.expectsAnswer) {
       const failure = {
         code,
         message: redactSecrets(error),
-        shownMessage: redactSecrets(hidden),
         ...(mayBeHandled && delivery.retry && { isTerminal: true as const }),
         ...(isInDoubt && { isInDoubt }),
       };
       if (await this.#options.loopback.failFromOutbox(delivery, failure)) return;
     }
-    await this.#poisonings.submit({ ...ended, code, error: hidden, incidentId: newId() });
+    const errors = await this.#errorsOf(delivery, error);
+    await this.#poisonings.submit({ ...ended, ...errors, code, incidentId: newId() });
   }
 
-  /** Credentials are redacted first, because one may no longer be recognised once a word beside it is hidden. */
-  async #hidden(delivery: Delivery, error: string): Promise<string> {
-    return (await this.#options.secrets?.hiddenError(delivery, redactSecrets(error))) ?? error;
+  /** No query can tell that the row of an earlier release hides its error, so such a row gets it as readers do. */
+  async #errorsOf(delivery: Delivery, error: string): Promise<Pick<Poisoning, 'error' | 'shownError'>> {
+    const cause = delivery.secrets?.texts ?? (await this.#options.secrets?.hiddenBy(delivery)) ?? null;
+    if (cause === null) return { error };
+    const shownError = shownDeliveryError(error, cause);
+    return { error: delivery.secrets ? error : shownError, shownError };
   }
 
   /**

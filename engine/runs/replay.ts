@@ -22,6 +22,7 @@ import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.t
 import { termsOf } from '../store/tasks/stored-terms.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
+import { hidingOf, shownText } from '../tasks/row-secrets.ts';
 import { jobTask, taskOn, type TaskMaking } from './job-task.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 import { upgradeChanges } from './upgrade-changes.ts';
@@ -151,7 +152,8 @@ export class Replays {
       if (only !== null && version !== only) return [];
       const { inputSchemaName = null, terms } = channel.task?.contract ?? {};
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
-      const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
+      const violation = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
+      const inputError = violation && shownText(violation, hidingOf(task.policy, own ?? undefined), 'reason');
       const make = task.terms.isStep === true ? jobTask : taskOn;
       // On a channel with limits for each key, claims find tasks by their key. A task without one uses its own id.
       const key = channel.task?.keyLimit && { fairnessKey: task.id };

@@ -107,6 +107,10 @@ import * as upgradeGrace from './migrations/0104-upgrade-grace.ts';
 import * as replicationSessions from './migrations/0105-replication-sessions.ts';
 import * as refusedPackages from './migrations/0106-refused-packages.ts';
 import * as lettersByTenant from './migrations/0107-letters-by-tenant.ts';
+import * as storedDoubts from './migrations/0108-stored-doubts.ts';
+import * as hiddenKeys from './migrations/0109-hidden-keys.ts';
+import * as senderMarks from './migrations/0110-sender-marks.ts';
+import * as recordMarks from './migrations/0111-record-marks.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -239,4 +243,8 @@ export const migrations: readonly Migration[] = [
   replicationSessions,
   refusedPackages,
   lettersByTenant,
+  storedDoubts,
+  hiddenKeys,
+  senderMarks,
+  recordMarks,
 ];

@@ -14,24 +14,25 @@ import type { Context } from '../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { decodeVariables } from '../codec/codec.ts';
 import { findSecret } from '../codec/contract-checks.ts';
+import { withheldText } from '../core/secrets/masking.ts';
 import {
   byNoWorker,
-  outcomeOf,
   type Ending,
   type Failed,
-  type FindSensitive,
   type Outcome,
   type Repair,
   type Report,
   type TaskCall,
   type TaskFacts,
 } from '../ports/task-completion.ts';
+import { needsDecision } from '../store/tasks/doubt.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
+import { hiddenWhole } from '../store/tasks/hidden-errors.ts';
 import type { Attempt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { instanceTarget, keptIfFailed } from '../turns/turn-answers.ts';
 import type { InstanceTarget, Target, TurnAnswer } from '../turns/turn.ts';
-import { lateText, shownCodeOf, withHiddenError } from './failure-text.ts';
+import { storedText } from './failure-text.ts';
 import {
   afterBadResult,
   afterFailure,
@@ -41,7 +42,7 @@ import {
   terminal,
   TERMINAL,
   type RetryDefaults,
-  ofUndoableCall,
+  withCallState,
 } from './next-attempt.ts';
 import { factsOf, repetitionOf, reportHash } from './receipts.ts';
 import {
@@ -54,6 +55,7 @@ import {
   type KnownTask,
   type TaskRefusal,
 } from './refusals.ts';
+import { hidingOf, shownCode, shownText, type Hiding } from './row-secrets.ts';
 
 /** A plan lists the stimuli that the end of an attempt gives to instances. */
 export interface CompletionPlan {
@@ -66,19 +68,15 @@ export interface CompletionPlan {
 export const NO_TARGETS: CompletionPlan = { targets: [], isBroadcast: false, settlesOnly: true };
 
 /** @throws EngineError when the inbound path refuses the outcome. */
-export type PlanCompletion = (
-  task: TaskRecord,
-  outcome: Outcome,
-  nowMs: number,
-  find?: FindSensitive,
-) => CompletionPlan;
+export type PlanCompletion = (task: TaskRecord, outcome: Outcome, nowMs: number) => CompletionPlan;
 
 export interface EndRules {
   /** The database's time. It is NaN if it was not read, and an attempt then ends at the time of the transaction that stores it. */
   readonly nowMs: number;
   readonly retryDefaults: RetryDefaults;
-  /** This function and `models` are used only for a report that has an outcome for the instance. */
+  /** This function is used only for a report that has an outcome for the instance. */
   readonly planCompletion: PlanCompletion;
+  /** If a task's deployment is missing here, nobody can tell whether it has secrets, and its errors are hidden. */
   readonly models: ReadonlyMap<string, PackageModel>;
 }
 
@@ -95,11 +93,12 @@ export interface AttemptEnd {
   readonly plan: CompletionPlan;
   /** The caller gets these facts in its response. */
   readonly facts: TaskFacts;
+  readonly hiding?: Hiding | undefined;
 }
 
 /** The task turns terminal, and a boundary event of its call is due. */
-export function isCaught({ next }: AttemptEnd): boolean {
-  return next !== 'done' && next?.isCaught === true;
+export function firesWait({ next }: AttemptEnd): boolean {
+  return next !== 'done' && next !== null && (next.isCaught || next.task.policy.overdue !== undefined);
 }
 
 /** With `invalid`, the outcome is refused, and the worker keeps its lock so that it can correct it. */
@@ -109,6 +108,7 @@ interface Case {
   readonly task: TaskRecord;
   readonly call: TaskCall;
   readonly rules: EndRules;
+  readonly hiding?: Hiding | undefined;
 }
 
 const REJECTIONS = {
@@ -123,9 +123,8 @@ const REJECTIONS = {
   },
 } as const;
 
-export function endAttempt(known: KnownTask, given: TaskCall, rules: EndRules): Decision {
+export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): Decision {
   const { task } = known;
-  const call = task?.policy.hasSecrets === true ? withHiding(given) : given;
   const { action, taskId } = call;
   const lockStatus = judgeLock(known, claimantOf(call), true);
   const refused = (refusal: TaskRefusal): Decision => ({
@@ -142,7 +141,7 @@ export function endAttempt(known: KnownTask, given: TaskCall, rules: EndRules): 
   if (action.kind === 'lockLost' && ((task?.lockOwner ?? null) === null || task?.isLockCurrent === true))
     return { kind: 'gone' };
   if (task === undefined) return refused(lockStatus === 'WITHDRAWN' ? lockStatus : 'NOT_FOUND');
-  const held = { task, call, rules };
+  const held = { task, call, rules, hiding: hidingOf(task.policy, rules.models.get(task.deploymentId)) };
   if (
     action.kind === 'rearm' ||
     action.kind === 'renew' ||
@@ -171,10 +170,10 @@ function endWithResult(held: Case, completed: Extract<Outcome, { kind: 'complete
 }
 
 function endWithFailure(held: Case, failure: Failed): Decision {
-  const { task, call, rules } = held;
+  const { task, rules } = held;
   const change = afterFailure(task, failure, rules.retryDefaults);
   if (change instanceof EngineError) return { kind: 'refused', error: change };
-  const noted = reported('failed', failure, call.findSensitive);
+  const noted = reported('failed', failure, held.hiding);
   if (failure.variables === undefined) return ended(held, change, noted);
   try {
     const variables = variablesOf(held, failure, failure.variables);
@@ -235,10 +234,10 @@ export function cancelAttempt(task: TaskRecord, nowMs: number): AttemptEnd {
 
 function repair(held: Case, action: Repair): Decision {
   const { task, rules } = held;
+  if ('keepsDoubt' in action && action.keepsDoubt && task.state === 'failed' && needsDecision(task))
+    return { kind: 'refused', error: taskRefusal('IN_DOUBT', task.id) };
   if (action.kind === 'rearm') {
     const { retries, replay } = action;
-    if ((action.generation ?? task.generation) !== task.generation)
-      return { kind: 'refused', error: taskRefusal('NOT_TERMINAL', task.id) };
     const error = replayRefusal(task) ?? versionRefusal(task, replay?.expectedChannel ?? task.channel);
     if (error !== null) return { kind: 'refused', error };
     const isHeard = replay !== undefined || task.terms.onTerminal === 'suspend';
@@ -294,11 +293,13 @@ function lateReport(
   if (call.lockToken === null) return null;
   if (lockOwner !== call.workerId || !isSameHash(sha256(call.lockToken), lockTokenHash)) return null;
   if (tenant === null || module === null) return null;
-  const rejection = rejectionOf(models.get(withdrawal.deploymentId ?? ''), withdrawal.channel, report);
+  const model = models.get(withdrawal.deploymentId ?? '');
+  const rejection = rejectionOf(model, withdrawal.channel, report);
+  const hiding = hidingOf(withdrawal, model);
   const attempt = attemptOf({ ...withdrawal, id, lockTokenHash, tenant, module }, call, nowMs, {
-    error: report.kind === 'failed' ? lateText(report.message, call.findSensitive) : null,
+    error: report.kind === 'failed' ? storedText(shownText(report.message, hiding)) : null,
     ...(rejection === null
-      ? reported('ignored', report, call.findSensitive)
+      ? reported('ignored', report, hiding)
       : { status: 'rejected', reasonCode: rejection.code }),
   });
   return {
@@ -325,9 +326,9 @@ function rejectionOf(
 }
 
 /** Plans where the outcome goes, or returns its refusal. A failed instance keeps the outcome until its repair. */
-function planOf({ task, call, rules }: Case, outcome: Outcome): CompletionPlan | EngineError {
+function planOf({ task, rules }: Case, outcome: Outcome): CompletionPlan | EngineError {
   try {
-    const plan = rules.planCompletion(task, outcome, rules.nowMs, call.findSensitive);
+    const plan = rules.planCompletion(task, outcome, rules.nowMs);
     return task.expectsAnswer ? { ...plan, targets: plan.targets.map(keptIfFailed) } : plan;
   } catch (error) {
     if (error instanceof EngineError) return error;
@@ -346,32 +347,33 @@ type AttemptOutcome = Pick<Attempt, 'status'> & Partial<Attempt>;
 
 const LOST: AttemptOutcome = { status: 'lost' };
 
-function reported(status: Attempt['status'], report: Report, find?: FindSensitive): AttemptOutcome {
+function reported(status: Attempt['status'], report: Report, hiding?: Hiding): AttemptOutcome {
   const bodyHash = reportHash(report);
   if (report.kind !== 'failed') return { status, bodyHash };
   const { code: errorCode } = report;
-  const shown = errorCode && shownCodeOf(errorCode, find);
-  const shownCode = shown === errorCode ? null : shown;
-  return { status, bodyHash, errorCode, shownCode, outcome: report.outcome ?? 'unknown' };
+  const shown = errorCode && shownCode(errorCode, hiding);
+  const outcome = report.outcome ?? 'unknown';
+  return { status, bodyHash, errorCode, shownCode: shown === errorCode ? null : shown, outcome };
 }
 
 function ended(
-  { task, call, rules }: Omit<Case, 'rules'> & { readonly rules: Pick<EndRules, 'nowMs'> },
+  { task, call, rules, hiding }: Omit<Case, 'rules'> & { readonly rules: Pick<EndRules, 'nowMs'> },
   change: TaskChange | 'done',
   noted: AttemptOutcome | null,
   plan = NO_TARGETS,
 ): AttemptEnd {
   const { id: taskId, channel, instanceId, deploymentId, lockedAt } = task;
-  const marked =
-    change !== 'done' && task.policy.isUndoable === true ? ofUndoableCall(change, call.action) : change;
-  const next = marked === 'done' ? marked : withHiddenError(marked, call.findSensitive);
+  const next = change === 'done' ? change : withHiding(withCallState(change, call.action), hiding, noted);
   const left =
     next === 'done'
       ? null
       : { error: next.message && (next.shownMessage ?? next.message), retries: next.retries };
-  const attempt = noted === null ? null : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
+  const isIgnored = call.isStrict === true && task.policy.isInterrupted === true;
+  const stored =
+    noted && isIgnored && noted.status !== 'rejected' ? { ...noted, status: 'ignored' as const } : noted;
+  const attempt = stored === null ? null : attemptOf(task, call, rules.nowMs, { ...left, ...stored });
   const facts = { taskId, channel, instanceId, deploymentId, lockedAt, ...(attempt && factsOf(attempt)) };
-  if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
+  if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts, hiding };
   const standing = {
     retries: next.retries,
     isTerminal: next.isTerminal,
@@ -418,10 +420,19 @@ function attemptOf(
   };
 }
 
-/** Withholds a worker's whole error if it was not searched for secrets, because this replica did not know that the task has any. */
-function withHiding(call: TaskCall): TaskCall {
-  const hasError = (outcomeOf(call)?.kind ?? 'completed') !== 'completed';
-  return hasError && call.findSensitive === undefined
-    ? { ...call, findSensitive: (text) => [[0, text.length]] }
-    : call;
+/** Gives the incident and the attempt the last error as readers get it. A new message in the engine's own words is shown there. */
+function withHiding(
+  change: TaskChange,
+  hiding: Hiding | undefined,
+  noted: AttemptOutcome | null,
+): TaskChange {
+  if (hiding === undefined) return change;
+  const { task, message, marks } = change;
+  const isOwn = message !== null && noted?.status !== 'failed';
+  return {
+    ...change,
+    ...(!isOwn && { shownMessage: withheldText(hiding.cause) }),
+    // The task of an earlier release gets marks here, so that every query hides its error.
+    marks: { ...marks, secrets: task.policy.secrets ?? hiddenWhole(hiding.cause) },
+  };
 }

@@ -3,9 +3,6 @@
  * failure that cannot be reported is worse than one that loses its end.
  */
 import { redactSecrets } from '../../base/redact-secrets.ts';
-import { hiddenSpansOf, shownText, withoutSpans, type HiddenSpans } from '../core/hiding/hidden-spans.ts';
-import type { FindSensitive } from '../ports/task-completion.ts';
-import type { TaskChange } from '../store/tasks/end-attempts.ts';
 
 /** A failure's message is cut at this length. A longer message of a BPMN error is refused, because it is process data. */
 export const MAX_MESSAGE_LENGTH = 4_000;
@@ -29,28 +26,6 @@ export function boundedText(text: string, maxLength = MAX_MESSAGE_LENGTH): strin
   // A pair that is cut in two would become a replacement character.
   if (/[\ud800-\udbff]/.test(text.charAt(end - 1))) end -= 1;
   return `${clean(text.slice(0, end))} [${text.length - end} more characters were cut]`;
-}
-
-/** Notes where the task's new error quotes sensitive values, and gives its incident and its attempt the text without them. */
-export function withHiddenError(change: TaskChange, find: FindSensitive | undefined): TaskChange {
-  const { task, message, details, marks } = change;
-  if (find === undefined && task.policy.hidden === undefined) return change;
-  if (message === null)
-    return { shownMessage: shownText(task.lastError, task.policy.hidden?.message), ...change };
-  const spansOf = (text: string | null): HiddenSpans | null =>
-    text === null ? null : hiddenSpansOf(text, find?.(text) ?? []);
-  const hidden = { message: spansOf(message), details: spansOf(details) };
-  return { ...change, shownMessage: shownText(message, hidden.message), marks: { hidden, ...marks } };
-}
-
-/** Returns a reported code as people may see it. */
-export function shownCodeOf(code: string, find: FindSensitive | undefined): string {
-  return withoutSpans(code, find?.(code, 'code') ?? []);
-}
-
-/** Prepares the message of a failure that came after its task was removed. */
-export function lateText(message: string, find: FindSensitive | undefined): string {
-  return storedText(withoutSpans(message, find?.(message) ?? []));
 }
 
 function clean(text: string): string {

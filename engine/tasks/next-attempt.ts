@@ -1,15 +1,15 @@
 /**
- * Decides whether and when a task is tried again after an attempt without a result.
- *
- * With `effect: once`, there is another attempt only if the worker has said that this one had no effect. The delay follows the
- * number of failed attempts, in which unlocks, free lost locks and free probes do not count.
+ * Translates the end of a task's attempt to and from `ports/next-attempt.ts`. The delay follows the number of failed attempts, in
+ * which unlocks, free lost locks and free probes do not count.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
-import { DOUBTS, type Doubt, type Failed, type TaskCall, type Unlocked } from '../ports/task-completion.ts';
+import { nextAttempt, type EndedAttempt } from '../ports/next-attempt.ts';
+import type { Failed, TaskCall, Unlocked } from '../ports/task-completion.ts';
+import { isTaskInDoubt } from '../store/tasks/doubt.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
@@ -51,53 +51,56 @@ export function afterFailure(
   failure: Failed,
   defaults: RetryDefaults,
 ): TaskChange | EngineError {
-  const { effect, backoff } = task.terms;
+  const { backoff } = task.terms;
   const { message, details, retries, retryTimeoutMs, retryAfterMs } = failure;
-  if (effect === 'once' && (failure.outcome ?? 'unknown') === 'unknown')
-    return terminal(task, OUTCOME_UNKNOWN, message, details);
   const left = Math.max(task.retries - 1, 0);
-  if (backoff !== null && (retries ?? 0) > left) {
-    return new EngineError(
-      'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
-      `retries ${retries ?? 0} exceeds the ${left} that the channel's backoff leaves the task`,
-      { attributes: { field: 'retries', value: retries, limit: left } },
-    );
-  }
   const scheduledMs = delayOf(task, defaults);
   const requestedMs =
     backoff === null ? (retryTimeoutMs ?? scheduledMs) : Math.max(retryTimeoutMs ?? 0, scheduledMs);
-  const delayMs = Math.max(requestedMs, retryAfterMs ?? 0);
-  const spent = spend(task, retries ?? left, delayMs, message, details);
-  // A worker that counts the retries down itself also names 0 at the last attempt.
-  const givesUp = failure.isOfInput === true || (retries === 0 && left > 0);
-  return underCeiling((givesUp ? null : asFreeProbe(spent, defaults)) ?? spent, defaults);
+  const change = decide(task, defaults, message, details, {
+    outcome: mayHaveHadEffect(task, failure) ? 'unknown' : 'not-done',
+    // A worker that counts the retries down itself also names 0 at the last attempt.
+    isRefused: failure.isOfInput === true || (retries === 0 && left > 0),
+    attemptsLeft: retries ?? left,
+    delayMs: Math.max(requestedMs, retryAfterMs ?? 0),
+  });
+  if (backoff === null || (retries ?? 0) <= left || change.incidentCode === OUTCOME_UNKNOWN) return change;
+  return new EngineError(
+    'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+    `retries ${retries ?? 0} exceeds the ${left} that the channel's backoff leaves the task`,
+    { attributes: { field: 'retries', value: retries, limit: left } },
+  );
 }
 
-/** Gives the attempt back if it was a free probe of the service's circuit. Returns null for any other. */
-function asFreeProbe(spent: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): TaskChange | null {
-  const { task, message, details, marks } = spent;
-  const { probe } = task.policy;
-  if (probe?.attempt !== task.generation || probe.delayMs === null) return null;
-  // Any failure of a call that cannot be undone counts as a doubt, and this one is left out of `failures`.
-  const doubt = task.policy.isUndoable === true ? {} : ({ doubt: 'unstated' } as const);
-  return {
-    ...reopened(task),
-    retries: Math.max(task.retries, spent.retries, 1),
-    delayMs: Math.max(spent.delayMs ?? 0, Math.min(probe.delayMs, maxRetryTimeoutMs)),
-    message,
-    details,
-    marks: { ...marks, ...doubt },
-  };
-}
-
-/** A stored task cannot be refused any more, so the ceiling takes the place of a longer delay. */
-function underCeiling(change: TaskChange, { maxRetryTimeoutMs: ceiling }: RetryDefaults): TaskChange {
-  const amount = change.delayMs ?? 0;
-  if (change.isTerminal || amount <= ceiling) return change;
-  const { tenant, module, channel } = change.task;
+function decide(
+  task: TaskRecord,
+  { maxRetryTimeoutMs: ceiling }: RetryDefaults,
+  message: string,
+  details: string | null,
+  ended: Omit<EndedAttempt, 'wasInDoubt' | 'isOnce' | 'probeDelayMs'>,
+): TaskChange {
+  const probeMs = freeProbeDelayOf(task);
+  const next = nextAttempt({
+    ...ended,
+    wasInDoubt: isTaskInDoubt(task),
+    isOnce: task.terms.effect === 'once',
+    probeDelayMs: probeMs === null ? null : Math.min(probeMs, ceiling),
+  });
+  if (next.kind !== 'retry')
+    return terminal(task, next.kind === 'unknown' ? OUTCOME_UNKNOWN : TERMINAL, message, details);
+  const { delayMs: amount, isFree } = next;
+  const retries = isFree ? Math.max(task.retries, ended.attemptsLeft, 1) : ended.attemptsLeft;
+  const change = { ...failed(task, message, details), retries, delayMs: amount, isFailure: !isFree };
+  if (amount <= ceiling) return change;
+  // A stored task cannot be refused any more, so the ceiling takes the place of a longer delay.
+  const { tenant, module, channel } = task;
   const source = `a failed task on ${quoteText(channel)}`;
   const excess = { setting: MAX_RETRY_TIMEOUT, source, amount, ceiling, tenant, module } as const;
-  return { excess, ...change, delayMs: ceiling };
+  return { ...change, excess, delayMs: ceiling };
+}
+
+function freeProbeDelayOf({ policy: { probe }, generation }: TaskRecord): number | null {
+  return probe?.attempt === generation ? probe.delayMs : null;
 }
 
 /** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */
@@ -120,11 +123,11 @@ function isTransferSuspect({ policy, generation }: TaskRecord): boolean {
 function afterBrokenTransfer(change: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): TaskChange {
   const count = (change.task.policy.brokenTransfers ?? 0) + 1;
   const marks = { brokenTransfers: count };
-  if (count === 1) return { marks, ...change };
+  if (count === 1) return { ...change, marks };
   const message = `its transfer to a worker broke ${count} times; it may be too large for the worker's line or for a proxy`;
   if (count >= MAX_BROKEN_TRANSFERS) return terminal(change.task, TERMINAL, message);
   const delayMs = Math.min(FIRST_TRANSFER_DELAY_MS * 2 ** (count - 2), maxRetryTimeoutMs);
-  return { marks, ...change, delayMs, message };
+  return { ...change, marks, delayMs, message };
 }
 
 function withoutBrokenTransfers({ policy }: TaskRecord): Pick<TaskChange, 'marks'> {
@@ -144,14 +147,13 @@ export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskCh
 
 function withoutOutcome(task: TaskRecord, defaults: RetryDefaults, message: string): TaskChange {
   const { effect, lostLock } = task.terms;
-  const lostLocks = task.lostLocks + 1;
-  if (effect === 'once')
-    return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
-  const probed = asFreeProbe({ ...reopened(task), message }, defaults);
-  if (probed !== null) return { ...probed, lostLocks: task.lostLocks };
-  if (lostLock === 'spends') {
-    const spent = spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message);
-    return { ...underCeiling(spent, defaults), lostLocks };
+  const isProbe = freeProbeDelayOf(task) !== null;
+  const lostLocks = task.lostLocks + (isProbe ? 0 : 1);
+  if (effect === 'once' || isProbe || lostLock === 'spends') {
+    const text = effect === 'once' ? `${message}, so its effect may or may not have happened` : message;
+    const delayMs = isProbe ? 0 : delayOf(task, defaults);
+    const ended = { outcome: 'unknown', isRefused: false, attemptsLeft: task.retries - 1, delayMs } as const;
+    return { ...decide(task, defaults, text, null, ended), lostLocks };
   }
   if (lostLocks < lostLockLimit(task, defaults)) return { ...reopened(task), lostLocks, delayMs: 0, message };
   const cause = `its lock ran out ${lostLocks} times in a row without an outcome, so it may crash or hang its workers (sutra.external-task.max-attempts)`;
@@ -163,33 +165,33 @@ function lostLockLimit({ terms, retries }: TaskRecord, { maxAttempts }: RetryDef
   return terms.backoff === null ? maxAttempts : Math.max(maxAttempts, retries);
 }
 
-/** The task of an undoable call remembers an attempt that may have had its effect, and ends if the call was interrupted. */
-export function ofUndoableCall(change: TaskChange, action: TaskCall['action']): TaskChange {
-  const { policy } = change.task;
-  const doubt = DOUBTS.findLast((each) => each === policy.doubt || each === doubtOf(action));
+/** Lets the task remember whether an attempt may have had its effect, and ends it if its call is interrupted or overdue. */
+export function withCallState(change: TaskChange, action: TaskCall['action']): TaskChange {
+  const { task, incidentCode } = change;
+  const { policy, terms } = task;
+  // With `effect: once`, a person's retry says that nothing has happened.
+  const wasInDoubt = isTaskInDoubt(task) && !(action.kind === 'rearm' && terms.effect === 'once');
   const marks = {
     ...change.marks,
-    ...(mayHaveHadEffect(change, action) && { isInDoubt: true as const }),
-    ...(doubt && { doubt }),
+    isInDoubt: policy.terms?.isReadOnly !== true && (wasInDoubt || mayHaveHadEffect(task, action)),
+    ...(action.kind === 'failed' && action.hasResultAfterStop && { doubt: 'result-after-stop' as const }),
   };
-  if (policy.isInterrupted !== true) return { ...change, marks };
-  return { ...change, marks, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
-}
-
-function doubtOf(action: TaskCall['action']): Doubt | null {
-  if (action.kind !== 'failed' || (action.outcome ?? 'unknown') !== 'unknown') return null;
-  return action.doubt ?? 'unstated';
+  if (policy.isInterrupted === true)
+    return { ...change, marks, isTerminal: true, retries: 0, incidentCode: null, isCaught: true };
+  // An overdue call decides for itself whether a task that is out of attempts needs a person.
+  const isCaught = change.isCaught || (policy.overdue !== undefined && incidentCode === TERMINAL);
+  return { ...change, marks, isCaught };
 }
 
 /** A completion leaves its task in place only if the result was refused, and the work is done all the same. */
-function mayHaveHadEffect({ task, incidentCode }: TaskChange, action: TaskCall['action']): boolean {
-  if (action.kind === 'failed') return action.outcome === 'unknown' || incidentCode === OUTCOME_UNKNOWN;
-  if (action.kind === 'exhaust') return task.lockOwner !== null;
+function mayHaveHadEffect(task: TaskRecord, action: TaskCall['action']): boolean {
+  if (action.kind === 'failed') return (action.outcome ?? 'unknown') === 'unknown';
+  if (action.kind === 'exhaust' || action.kind === 'lockLost') return task.lockOwner !== null;
   if (action.kind === 'unlocked' && action.isTransferBroken === true) return false;
   // A worker that shuts down also unlocks work that it has begun. Only `effect: once` forbids that.
   if (action.kind === 'unlocked')
     return action.isUnstarted !== true && (action.delayMs ?? null) === null && task.terms.effect !== 'once';
-  return action.kind === 'lockLost' || action.kind === 'completed';
+  return action.kind === 'completed';
 }
 
 /** Returns the change that only unlocks and opens the task, which keeps its place in the queue. */
@@ -209,8 +211,8 @@ export function reopened(task: TaskRecord): TaskChange {
 }
 
 /**
- * A boundary event can catch only `TERMINAL`. The model would take an unknown outcome or a rejected result for work that
- * was not done, so these always raise their incident.
+ * A handler takes an unknown outcome only if it names that error. The model would take a rejected result for work that was
+ * not done, so that always raises its incident.
  */
 export function terminal(
   task: TaskRecord,
@@ -218,29 +220,19 @@ export function terminal(
   message: string,
   details: string | null = null,
 ): TaskChange {
-  const spent = spend(task, 0, 0, message, details);
-  return { ...spent, incidentCode, isCaught: spent.isCaught && incidentCode === TERMINAL };
+  const { terminalWaitId, catchesUnknown = false } = task.policy;
+  const isNamed = incidentCode === TERMINAL || (incidentCode === OUTCOME_UNKNOWN && catchesUnknown);
+  const isCaught = isNamed && terminalWaitId !== undefined;
+  return { ...failed(task, message, details), isTerminal: true, retries: 0, incidentCode, isCaught };
 }
 
-function spend(
-  task: TaskRecord,
-  retries: number,
-  delayMs: number,
-  message: string,
-  details: string | null = null,
-): TaskChange {
-  const isTerminal = retries === 0;
+function failed(task: TaskRecord, message: string, details: string | null): TaskChange {
   return {
-    task,
-    isTerminal,
-    retries,
+    ...reopened(task),
     isFailure: true,
-    lostLocks: 0,
-    delayMs,
+    delayMs: 0,
     message: storedText(message),
     details: details === null ? null : storedText(details, MAX_DETAILS_LENGTH),
-    incidentCode: isTerminal ? TERMINAL : null,
-    isCaught: isTerminal && task.policy.terminalWaitId !== undefined,
     ...withoutBrokenTransfers(task),
   };
 }

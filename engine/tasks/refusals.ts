@@ -80,7 +80,7 @@ const REFUSALS = {
   WITHDRAWN: {
     code: 'SUTRA.EXTERNAL_TASK.WITHDRAWN',
     sentence: (taskId: string) =>
-      `External task ${taskId} was withdrawn: its process instance no longer waits for it. Drop the work.`,
+      `External task ${taskId} was withdrawn: its process instance no longer waits for it. Stop the work, and report its outcome if you have not yet.`,
   },
   LOCK_LOST: {
     code: 'SUTRA.EXTERNAL_TASK.LOCK_LOST',
@@ -132,6 +132,11 @@ const REFUSALS = {
     sentence: (taskId: string) =>
       `External task ${taskId} is locked by a worker, which may still report. After the hold, the end of that lock repeats ` +
       'it under its key, or raises an incident with effect: once. To end it now, move its instance or cancel its job.',
+  },
+  IN_DOUBT: {
+    code: 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
+    sentence: (taskId: string) =>
+      `task ${taskId} may have had its effect; check that, then run \`sutra task retry ${taskId}\` or \`sutra task resolve ${taskId}\``,
   },
   REPLAY_FORBIDDEN: {
     code: 'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',

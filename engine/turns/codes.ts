@@ -113,13 +113,6 @@ export const intakeCodes = {
     remedy:
       'Look that up at the service, choose the step to begin at, and give `includeUnknown` (--include-unknown).',
   },
-  'SUTRA.RERUN.SENSITIVE_UNDECLARED': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning: 'The original has hidden values that the active version could show; nothing was started.',
-    remedy:
-      'Deploy a version whose process declares the named variables with `sensitive: true`. A variable of that process that may be shown can have `sensitive: false` instead.',
-  },
   'SUTRA.RERUN.WORK_UNDONE': {
     httpStatus: 409,
     retry: 'after-change',

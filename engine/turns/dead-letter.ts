@@ -4,7 +4,9 @@ import { markedLike, newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, headerKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
+import { marksHeader, secretHeldBy, sentMarksOf } from '../codec/sender-marks.ts';
 import type { MessageReader } from '../codec/thread/message-reader.ts';
+import { withheldText } from '../core/secrets/masking.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DeadLetterWrite } from '../store/dead-letters.ts';
@@ -29,12 +31,22 @@ export function isPermanentMessageRefusal(error: EngineError): boolean {
 /** None of the engine's own error messages should be longer than this. It is a guess. */
 const maxReasonLength = 2_000;
 
+/** Returns the message of a refusal as readers get it. It may quote the body, so it is hidden if the sender's marks hold a secret. */
+export function shownRefusal({ message }: EngineError, headers: InboundDelivery['headers']): string {
+  const secret = secretHeldBy(sentMarksOf(headers));
+  return secret === null ? message : withheldText(secret, 'reason');
+}
+
 /** Code and message of the refusal, as PostgreSQL can store them. */
-export function reasonOf({ code, message }: EngineError): {
+export function reasonOf(
+  error: EngineError,
+  headers: InboundDelivery['headers'],
+): {
   readonly code: string;
   readonly message: string;
 } {
-  const text = redactSecrets(message).slice(0, maxReasonLength);
+  const { code } = error;
+  const text = redactSecrets(shownRefusal(error, headers)).slice(0, maxReasonLength);
   return { code, message: text.toWellFormed().replaceAll('\u0000', '\uFFFD') };
 }
 
@@ -55,7 +67,7 @@ export function messageLetter(
     headers,
     contentType,
     body,
-    ...reasonOf(error),
+    ...reasonOf(error, headers),
   };
 }
 
@@ -68,6 +80,7 @@ export function startLetter(
   if (start === null) return null;
   const { tenant, module, deploymentId, processId, startEventId, trigger } = start;
   const { name, payload } = 'payload' in start ? start : { name: null, payload: '' };
+  const marks = marksHeader('payload' in start ? start.secrets : null);
   return {
     id: markedLike('causeId' in start ? start.causeId : null, newId()),
     kind: settles.kind === 'signal' ? 'signal' : 'timer',
@@ -81,10 +94,10 @@ export function startLetter(
     headers:
       settles.kind === 'startTimer' && settles.dueAtMs > settles.begunAtMs
         ? { 'scheduled-at': new Date(wholeMs(settles.dueAtMs)).toISOString() }
-        : {},
+        : marks,
     contentType: null,
     body: Buffer.from(payload, 'utf8'),
-    ...reasonOf(error),
+    ...reasonOf(error, marks),
   };
 }
 

@@ -31,7 +31,7 @@ import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts
 /** These events of the history are also logged as warnings. */
 const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'outcomeUnknown',
-  'undoSkipped',
+  'callAbandoned',
   'nameMissing',
   'migrationWarning',
   'undoUnchanged',
@@ -62,7 +62,15 @@ export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 
 
 type CallEffect = Extract<
   Effect,
-  { readonly kind: 'callWithdrawn' | 'callInterrupted' | 'callIncident' | 'callMigrated' }
+  {
+    readonly kind:
+      | 'callWithdrawn'
+      | 'callInterrupted'
+      | 'callOverdue'
+      | 'callStalled'
+      | 'callIncident'
+      | 'callMigrated';
+  }
 >;
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 
@@ -80,6 +88,8 @@ export class InstanceWork {
   timedOutKeys: Set<string> | null = null;
   /** This maps the key of each call whose report is newly awaited to the id that its wait had. */
   interruptedKeys: Map<string, number> | null = null;
+  /** This maps the key of each call that is newly overdue or stalled to the last such effect. */
+  overdueCalls: Map<string, Extract<Effect, { readonly kind: 'callOverdue' | 'callStalled' }>> | null = null;
   /** This maps the key of each interrupted call whose incident is raised or closed to the last such effect. */
   callIncidents: Map<string, Extract<Effect, { readonly kind: 'callIncident' }>> | null = null;
   completedUserTasks: Extract<Effect, { readonly kind: 'userTaskDone' }>[] | null = null;
@@ -210,6 +220,8 @@ export class InstanceWork {
         return;
       case 'callWithdrawn':
       case 'callInterrupted':
+      case 'callOverdue':
+      case 'callStalled':
       case 'callIncident':
       case 'callMigrated':
         this.#changeCall(effect, entries);
@@ -266,6 +278,10 @@ export class InstanceWork {
       case 'callInterrupted':
         (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
         return;
+      case 'callOverdue':
+      case 'callStalled':
+        (this.overdueCalls ??= new Map()).set(effect.idempotencyKey, effect);
+        return;
       case 'callIncident':
         (this.callIncidents ??= new Map()).set(effect.call.idempotencyKey, effect);
         return;
@@ -285,11 +301,16 @@ export class InstanceWork {
     if (sentHere >= 0) this.sends.splice(sentHere, 1);
     else this.withdrawnKeys.push(idempotencyKey);
     this.migratedCalls?.delete(idempotencyKey);
+    this.overdueCalls?.delete(idempotencyKey);
   }
 
   #noteCalled(effect: CalledInstanceEffect): void {
-    const { businessKey } = this.calledInstances?.get(effect.callId) ?? effect;
-    (this.calledInstances ??= new Map()).set(effect.callId, { ...effect, businessKey });
+    const first = this.calledInstances?.get(effect.callId) ?? effect;
+    (this.calledInstances ??= new Map()).set(effect.callId, {
+      ...first,
+      ...effect,
+      businessKey: first.businessKey,
+    });
   }
 
   #migrateCall(effect: MigratedCallEffect): void {

@@ -7,7 +7,7 @@ import { isSigned } from '../../base/http/channel-auth.ts';
 import { QUERY_HEADER } from '../../base/http/channel-query.ts';
 import type { Settings } from '../../config/settings.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
-import { isContext, type Value } from '../../definitions/data/values/value.ts';
+import { isContext, keysIn, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { http, local, transportKindOf } from '../../definitions/notations/channels/transports.ts';
@@ -15,7 +15,6 @@ import { STRUCTURED_TYPE } from '../codec/cloud-events.ts';
 import { codecOf, mediaType } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, withKey } from '../codec/dedup.ts';
-import { keysIn } from '../core/hiding/former-names.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import {
   hiddenInputOf,

@@ -1,6 +1,11 @@
 /** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
 import { isDeepStrictEqual } from 'node:util';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
+import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { MigrationNote } from '../core/migration/notes/note.ts';
+import { shownName } from '../core/secrets/event-names.ts';
+import type { StoredMarks } from '../core/secrets/instance-marks.ts';
+import { namesIn } from '../core/secrets/mark.ts';
 import type { Effect, WarningEffect } from '../core/state/effect.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 
@@ -67,7 +72,26 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
         : `to change it there, set the variable with the tokenId ${String(tokenId)} (--token ${String(tokenId)})`;
     return `the undo step ${effect.elementId ?? ''} still sees ${String(name)} as it was when its step finished; ${remedy}`;
   });
+  warnings.push(...abandonmentWarnings(effects));
   return warnings.length === 0 ? {} : { warnings };
+}
+
+/** A wide loop may abandon thousands of calls. The history names them all. */
+const MAX_NAMED_CALLS = 20;
+
+function abandonmentWarnings(effects: readonly Effect[]): readonly string[] {
+  const calls = effects.flatMap((effect) =>
+    effect.kind === 'history' && effect.event === 'callAbandoned'
+      ? `${effect.elementId ?? ''} with the key ${publicKeyOf(String(effect.detail['idempotencyKey']))}`
+      : [],
+  );
+  if (calls.length === 0) return [];
+  const restCount = calls.length - MAX_NAMED_CALLS;
+  const rest = restCount > 0 ? `, and ${String(restCount)} more, which the history names` : '';
+  const named = calls.slice(0, MAX_NAMED_CALLS).join(', ');
+  return [
+    `these abandoned calls may have had their effect, so look them up at their targets: ${named}${rest}`,
+  ];
 }
 
 /** Returns the field `notes` of a migration's answer, or no field if it gave none. */
@@ -111,10 +135,11 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'partsBytes',
   'nextSequence',
   'overwrites',
-  'overtakenBelow',
-  'timerBelow',
   'trace',
   'ends',
+  'marks',
+  'quotedValues',
+  'formerNames',
 ]);
 
 export interface WaitPreview {
@@ -123,7 +148,8 @@ export interface WaitPreview {
   readonly tokenId: number | null;
 }
 
-export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnPreview {
+/** @param given the variables that the command sets */
+export function previewOf({ before, after, effects, deadJoins }: DryTurn, given: Context = {}): TurnPreview {
   const { instanceId, status, failure } = after;
   const [waitsBefore, waitsAfter] = [waitsOf(before), waitsOf(after)];
   const stillThere = new Set(waitsAfter.map(({ id }) => id));
@@ -142,7 +168,9 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
       effect.kind === 'send' ? [{ elementId: effect.elementId, channel: effect.channel }] : [],
     ),
     signals: effects.flatMap((effect) =>
-      effect.kind === 'signalThrown' ? [{ elementId: effect.elementId, name: effect.name }] : [],
+      effect.kind === 'signalThrown'
+        ? [{ elementId: effect.elementId, name: shownName(effect.name, effect) }]
+        : [],
     ),
     stores: [
       ...new Set(effects.flatMap((effect) => (effect.kind === 'recordWritten' ? [effect.store] : []))),
@@ -151,7 +179,7 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
     ...warningsIn(effects),
     ...notesIn(effects),
     changes: [
-      ...stateChanges(before, after),
+      ...stateChanges(before, after, given),
       ...effects
         .filter((effect) => !SHOWN_EFFECTS.has(effect.kind) && !isCommandWarning(effect) && !isNote(effect))
         .map(effectChange),
@@ -167,15 +195,16 @@ function effectChange(effect: Effect): Change {
 }
 
 /** Lists the changes to the instance itself, to the variables of each remaining scope, and to each remaining wait. */
-function stateChanges(before: Snapshot, after: Snapshot): readonly Change[] {
+function stateChanges(before: Snapshot, after: Snapshot, given: Context): readonly Change[] {
   const scopes = new Map(scopesOf(before).map((scope) => [scope.id, scope]));
   const waits = new Map(waitsOf(before).map((wait) => [wait.id, wait]));
+  const isChanged = changeTest(after.marks, given);
   return [
     ...differences('instanceChanged', null, before, after).filter(
       ({ name }) => !SHOWN_FIELDS.has(name ?? ''),
     ),
     ...scopesOf(after).flatMap(({ id, elementId, variables }) =>
-      differences('variableChanged', elementId, scopes.get(id)?.variables ?? {}, variables),
+      differences('variableChanged', elementId, scopes.get(id)?.variables ?? {}, variables, isChanged),
     ),
     ...waitsOf(after).flatMap((wait) =>
       differences('waitChanged', wait.elementId, waits.get(wait.id) ?? wait, wait),
@@ -183,14 +212,33 @@ function stateChanges(before: Snapshot, after: Snapshot): readonly Change[] {
   ];
 }
 
+type ChangeTest = (name: string, before: unknown, after: unknown) => boolean;
+
+const differs: ChangeTest = (_name, before, after) => !isDeepStrictEqual(before, after);
+
+/** Hidden values are not compared, or a dry run would confirm a guess. Such a variable is listed if it is new, or the command sets it. */
+function changeTest(marks: StoredMarks | undefined, given: Context): ChangeTest {
+  if (marks === undefined) return differs;
+  const names = new Set(marks.names);
+  const marked = new Set([...names, ...marks.variables.map(([, name]) => name)]);
+  const unlisted = new Set(marks.variables.flatMap(([, name, , isUnlisted]) => (isUnlisted ? name : [])));
+  return (name, before, after) => {
+    if (marks.isAll || unlisted.has(name)) return Object.hasOwn(given, name);
+    if (before === undefined || after === undefined) return before !== after;
+    const isHidden = marked.has(name) || namesIn(before as Value, names).length > 0;
+    return isHidden ? Object.hasOwn(given, name) : differs(name, before, after);
+  };
+}
+
 function differences(
   kind: string,
   elementId: string | null,
   before: object,
   after: object,
+  isChanged = differs,
 ): readonly Change[] {
   return Object.keys({ ...before, ...after })
-    .filter((name) => !isDeepStrictEqual(Reflect.get(before, name), Reflect.get(after, name)))
+    .filter((name) => isChanged(name, Reflect.get(before, name), Reflect.get(after, name)))
     .map((name) => ({ kind, elementId, name }));
 }
 

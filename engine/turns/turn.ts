@@ -6,6 +6,7 @@
  * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
 import type { EngineError } from '../../base/engine-error.ts';
+import type { Secrets } from '../core/secrets/mark-types.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
@@ -112,6 +113,7 @@ export interface SignalStart extends LetterStart {
   readonly name: string;
   /** The payload is a value in its stored encoding. */
   readonly payload: string;
+  readonly secrets?: Secrets | undefined;
   /** All starts of one throw have this id, also after a restore. */
   readonly causeId: string;
 }

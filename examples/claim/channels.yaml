@@ -14,4 +14,5 @@ channels:
   - { name: pay, transport: pull, codec: urn:receipt, task: { errors: [ACCOUNT_CLOSED] } }
   - { name: recall, transport: pull }
 
-  - { name: mail, transport: pull }
+  # A withdrawal may cancel a mail. Whether that was sent all the same does not matter.
+  - { name: mail, transport: pull, task: { effect: harmless } }

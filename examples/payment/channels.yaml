@@ -17,4 +17,5 @@ channels:
     transport: pull
     task: { effect: idempotent, timeout: PT1M, retry: aggressive }
 
-  - { name: ship, transport: pull }
+  # The payment's id came from the card, so errors would be hidden. The shipper cannot look the card up.
+  - { name: ship, transport: pull, sensitive: false }

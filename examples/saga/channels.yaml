@@ -6,4 +6,5 @@ channels:
   - { name: release, transport: pull }
   - { name: charge, transport: pull }
   - { name: refund, transport: pull }
-  - { name: ship, transport: pull }
+  # A parcel cannot be called back. So if it may have left after all, a person decides before the refund.
+  - { name: ship, transport: pull, task: { effect: idempotent } }

@@ -90,6 +90,7 @@ class AsyncClient(Caller):
     get_instance = _counted(instances.get_instance)
     wait_for_instance = instances.wait_for_instance
     find_instances = _counted(instances.find_instances)
+    reveal_instance = _counted(instances.reveal_instance)
     cancel_instance = _counted(instances.cancel_instance)
     list_user_tasks = _counted(instances.list_user_tasks)
     get_user_task = _counted(instances.get_user_task)

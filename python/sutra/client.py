@@ -54,6 +54,7 @@ class Client(Caller):
     get_instance = _blocking(instances.get_instance)
     wait_for_instance = _blocking(instances.wait_for_instance)
     find_instances = _blocking(instances.find_instances)
+    reveal_instance = _blocking(instances.reveal_instance)
     cancel_instance = _blocking(instances.cancel_instance)
     list_user_tasks = _blocking(instances.list_user_tasks)
     get_user_task = _blocking(instances.get_user_task)

@@ -1,19 +1,12 @@
-/**
- * Takes sensitive values out of the free text that a route's row declares, in dry runs too: error messages, notes of progress,
- * aliases, business keys and computed names. Variables and bodies are masked by their own views, which know more about them.
- */
+/** Withholds the free text and payloads that a route's row declares, if they belong to an instance with old secrets (views/old-secrets.ts). */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { Value } from '../../definitions/data/values/value.ts';
+import { UNKNOWN } from '../../engine/core/secrets/mark.ts';
+import { withheld, WITHHELD_TEXT, withheldText } from '../../engine/core/secrets/masking.ts';
 import { type SensitiveDeps } from '../../engine/intake/instance-secrets.ts';
 import { valuesAt, type FreeText, type JsonRow } from './http/concerns.ts';
 import { isJsonObject } from './http/parse-request.ts';
 import type { Route } from './http/route.ts';
-import {
-  maskingOfRows,
-  readSensitiveData,
-  secretsCheck,
-  type SensitiveData,
-} from './views/sensitive-data.ts';
+import { hasOldSecrets } from './views/old-secrets.ts';
 
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
   const { freeText } = route.concerns;
@@ -23,18 +16,11 @@ export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
     handle: async (call) => {
       const answer = await route.handle(call);
       if (answer.body.kind !== 'json') return answer;
-      const mayHaveSecrets = secretsCheck(deps);
       // The instances are read one at a time, so that the variables of a whole page are not in the heap together.
       for (const [instanceId, rows] of rowsWithText(answer.body.value, freeText)) {
-        const named = rows[0]?.['deploymentId'];
-        const deploymentId = typeof named === 'string' ? named : null;
-        // Rows that name no deployment belong to live ones, so they need no masking unless a live package has sensitive data.
-        const isList = Object.keys(call.params ?? {}).length === 0;
-        if (isList && deploymentId === null && !(await mayHaveSecrets())) continue;
-        const data =
-          (rows[0] && maskingOfRows.get(rows[0])) ??
-          (await readSensitiveData(deps, instanceId, deploymentId, null, mayHaveSecrets));
-        if (!data.isEmpty) for (const row of rows) maskRow(row, freeText, data);
+        const { tenant, deploymentId } = rows[0] ?? {};
+        if (await hasOldSecrets(deps, { instanceId, tenant, deploymentId }))
+          for (const row of rows) maskRow(row, freeText);
       }
       return answer;
     },
@@ -54,13 +40,13 @@ function rowsWithText(answer: unknown, text: FreeText): ReadonlyMap<string, read
 }
 
 /** Objects below the row are replaced by copies, because they may be part of a snapshot. */
-function maskRow(row: JsonRow, { fields }: FreeText, data: SensitiveData): void {
+function maskRow(row: JsonRow, { fields }: FreeText): void {
   for (const field of fields) {
     const { path, when } = typeof field === 'string' ? { path: field, when: () => true } : field;
+    const text = /message|error/i.test(path.split('.').at(-1) ?? '') ? withheldText(UNKNOWN) : WITHHELD_TEXT;
     const masked = (value: unknown, names: readonly string[]): unknown => {
       const [name, ...rest] = names;
-      if (name === undefined)
-        return typeof value === 'string' ? data.text(value) : data.value(value as Value);
+      if (name === undefined) return typeof value === 'string' ? text : withheld(UNKNOWN);
       if (Array.isArray(value)) return value.map((item) => masked(item, names));
       if (!isJsonObject(value) || (value[name] ?? null) === null) return value;
       return rest.length > 0 || when(value) ? { ...value, [name]: masked(value[name], rest) } : value;

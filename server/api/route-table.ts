@@ -11,6 +11,7 @@ import { eventsRoute } from './rest/events/events-route.ts';
 import { jobBatchRoute, messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
+import { revealRoute } from './rest/reveal-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
 import { auditRoutes } from './rest/routes/audit.ts';
 import { backlogRoute } from './rest/routes/backlog.ts';
@@ -50,7 +51,6 @@ import { timerStartRoutes } from './rest/timer-start-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
 import { teamRoutes } from './team/routes.ts';
-import { oldTextsRoute } from './tenants/old-texts-route.ts';
 import { guardMoved } from './tenants/refuse-moved.ts';
 import { removalRoutes } from './tenants/removal-routes.ts';
 import { weaveRoutes } from './weave/index.ts';
@@ -90,6 +90,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     backlogRoute,
     ceilingsRoute,
     ...instanceRoutes,
+    revealRoute,
     eventsRoute(services),
     ...instanceCommandRoutes,
     ...operationRoutes,
@@ -116,7 +117,6 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...adminRoutes(services),
     ...erasureRoutes,
     ...removalRoutes,
-    oldTextsRoute,
     ...dataStoreRoutes,
     ...loginRoutes,
     ...principalRoutes,

@@ -21,7 +21,6 @@ import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
 import type { Followers } from '../../engine/intake/held/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
-import type { RequestSecrets } from '../../engine/intake/request-secrets.ts';
 import type { StartRequests } from '../../engine/intake/requests/start-requests.ts';
 import type { Reruns } from '../../engine/intake/rerun/reruns.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
@@ -29,6 +28,7 @@ import type { FetchPlaces } from '../../engine/intake/tenants/fetch-places.ts';
 import type { MessageRate } from '../../engine/intake/tenants/message-rate.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import type { Siblings } from '../../engine/ports/siblings.ts';
+import type { TextHiding } from '../../engine/ports/text-hiding.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Relay } from '../../engine/relay/relay.ts';
 import type { Replays } from '../../engine/runs/replay.ts';
@@ -68,7 +68,7 @@ export interface Services {
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;
-  readonly secrets: Pick<RequestSecrets, 'finderForDelivery'>;
+  readonly secrets: TextHiding;
   readonly reruns: Reruns;
   readonly requests: StartRequests;
   readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive' | 'published'> &

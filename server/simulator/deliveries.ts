@@ -2,6 +2,7 @@
 import type { Settings } from '../../config/settings.ts';
 import { publicKeyOf } from '../../engine/core/keys/public-key.ts';
 import { allowanceOf } from '../../engine/gates/allowance.ts';
+import type { TextHiding } from '../../engine/ports/text-hiding.ts';
 import {
   channelKey,
   type ChannelGates,
@@ -11,7 +12,6 @@ import {
 } from '../../engine/ports/transport.ts';
 import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
 import { passOf } from '../../engine/relay/pass-of.ts';
-import type { ErrorHiding } from '../../engine/relay/settlement.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { peekDeliveries } from '../../engine/store/outbox/delivery.ts';
 import { nextLaterDelivery } from '../../engine/store/outbox/gated-delivery.ts';
@@ -23,7 +23,7 @@ export interface DeliveriesOptions {
   readonly database: Database;
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
-  readonly secrets: ErrorHiding;
+  readonly secrets: TextHiding;
   readonly settings: Settings['outbox'];
 }
 

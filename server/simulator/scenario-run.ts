@@ -15,7 +15,7 @@ import { processToStart } from '../../engine/deployments/start-points.ts';
 import { throwSignal } from '../../engine/intake/throw-signal.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
-import { checkedAtToken } from '../api/user-tasks/submission.ts';
+import { answerAtToken } from '../api/user-tasks/submission.ts';
 import { AnswerBook } from './answer-book.ts';
 import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
@@ -180,12 +180,12 @@ export class ScenarioRun {
     }
     return this.#attempt(step, `the completion of ${step.element}`, async () => {
       const { intake, services } = this.#engine.parts;
-      const variables = await checkedAtToken(services, task, step.variables);
+      const answer = await answerAtToken(services, task, step.variables);
       await intake.commands.run(task.instanceId, {
         kind: 'completeUserTask',
         tokenId: task.tokenId,
         ...(step.user !== undefined && { user: step.user }),
-        variables,
+        ...answer,
       });
     });
   }

@@ -16,13 +16,13 @@ const WRITERS = {
     'instances/withdrawals.ts':
       'deletes the tasks that nobody waits for, and those that an operator discards',
     'instances/interrupted-calls.ts': 'keeps the task of an interrupted call for its report',
+    'tasks/overdue-calls.ts': 'marks the task of a guarded call that has timed out, or leaves it to a person',
     'instances/blocks.ts': 'blocks the tasks of an instance',
     'instances/migrated-instances.ts': 'moves tasks to another deployment',
     'tasks/settle.ts': 'lengthens the lock of a refused result, and holds the tasks of a failed instance',
     'tasks/adjust.ts': 'sets retries, priority or lock duration for the Camunda APIs',
     'tasks/replay.ts': 'moves a task to another version of its contract',
     'tasks/lower-policies.ts': "applies the operator's ceilings",
-    'tasks/reported-texts.ts': 'hides the secrets that release 0.7.0 has left in a text',
     'streams/locks.ts': 'lets the lock of a broken stream expire',
     'workers/revoke.ts': 'lets the locks of a revoked worker expire',
     'runs/jobs.ts': 'holds, releases and skips the tasks of waiting jobs',
@@ -33,7 +33,7 @@ const WRITERS = {
   },
   task_attempt: {
     'tasks/end-attempts.ts': 'keeps an attempt',
-    'tasks/reported-texts.ts': 'hides the secrets that release 0.7.0 has left in a text',
+    'tasks/overdue-calls.ts': 'keeps the lost attempt of a task that it leaves to a person',
     'maintenance/purge.ts': 'applies retention',
     'erasure/instance-rows.ts': 'erases an instance',
   },

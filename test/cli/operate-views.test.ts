@@ -5,7 +5,7 @@ import { Decimal } from 'decimal.js';
 import type { Row } from '../../cli/client/row.ts';
 import { taskState } from '../../cli/operate/columns.ts';
 import { ageOf, instantWithAge } from '../../cli/operate/time.ts';
-import { formatInstance, instanceAdvice } from '../../cli/operate/views/instance-view.ts';
+import { formatInstance, hiddenAdvice, instanceAdvice } from '../../cli/operate/views/instance-view.ts';
 import { formatTask } from '../../cli/operate/views/task-view.ts';
 import { describeEntry, formatTimeline } from '../../cli/operate/views/timeline.ts';
 
@@ -164,6 +164,7 @@ const instance: Row = {
   aliases: [{ name: 'orderId', value: 'A-17', isUnique: false }],
   variables: { amount: new Decimal('0.1234567890123456789012345'), text: 'two\nlines' },
   hiddenVariables: ['card'],
+  hiddenBy: { card: 'card' },
   areVariablesWithheld: false,
   scopes: [{ id: 1, elementId: 'sub', index: 0, called: null, variables: { n: 1 }, hiddenVariables: [] }],
   tokens: [
@@ -216,7 +217,7 @@ describe('an instance', () => {
       'aliases     orderId=A-17',
       'variables   amount = 0.1234567890123456789012345',
       'variables'.replace(/./g, ' ') + '   text = "two\\nlines"',
-      'hidden      card',
+      'hidden      card: it is declared sensitive',
       'scopes      1 sub, run 1',
       '              n = 1',
       'tokens      3 failed at score',
@@ -245,9 +246,25 @@ describe('an instance', () => {
     assert.ok(lines.slice(0, -1).every((line) => line.length <= 60));
   });
 
-  it('says that variables are withheld (V2)', () => {
-    const withheld = { ...instance, variables: null, hiddenVariables: [], areVariablesWithheld: true };
-    assert.match(formatInstance(withheld, nowMs, null), /^variables +withheld: the engine cannot read/m);
+  const HIDING: [fields: object, words: RegExp, wayCount: number][] = [
+    [{ hiddenBy: { copy: 'card' } }, /^hidden +copy: it comes from the sensitive card$/m, 2],
+    [{ variables: { a: [{ b: '[REDACTED]' }] } }, /^hidden +part of a: a redactor hides it/m, 2],
+    [{ variables: { a: { id: 1, withheld: 'pin' } } }, /^hidden +part of a: .* the sensitive pin$/m, 2],
+    [{ unlistedBy: 'card' }, /^hidden +A hidden value was merged.* the sensitive card\.$/m, 2],
+    [{ unlistedBy: '*' }, /^hidden +All variables .* began under an earlier release/m, 1],
+    [{ variables: null, hiddenBy: undefined }, /^hidden +All variables .* cannot read the deployment/m, 1],
+  ];
+  for (const [fields, words, wayCount] of HIDING)
+    it(`says why ${JSON.stringify(fields)} is hidden, and how to see it (V2)`, () => {
+      const hiding = { ...instance, variables: {}, hiddenBy: {}, ...fields };
+      assert.match(formatInstance(hiding, nowMs, null), words);
+      assert.equal(hiddenAdvice(hiding).length, wayCount);
+    });
+
+  it('takes a field called withheld for data in an instance without secrets', () => {
+    const plain = { ...instance, variables: { tax: { withheld: 'yes' } }, hiddenBy: undefined };
+    assert.doesNotMatch(formatInstance(plain, nowMs, null), /^hidden/m);
+    assert.deepEqual(hiddenAdvice(plain), []);
   });
 
   it('says that a cancelled instance still runs its undo steps', () => {

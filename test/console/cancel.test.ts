@@ -19,11 +19,12 @@ for (const target of hasBrowser ? anyDatabase() : [])
     await work(admin, 'work');
     const tab = await openTab(browser, `${admin.url}/console/instances/${instanceId}`, ADMIN_KEY);
     await tab.button('Cancel instance').click();
+    await tab.page.getByLabel('Abandon').check();
     await tab.see(/leaves these undo steps.*refund/);
-    await tab.page.getByLabel('Compensate first').check();
+    await tab.page.getByLabel('Abandon').uncheck();
     await tab.see('Sends on');
     await tab.confirm('Cancel instance');
-    await tab.see('It ends when its undo steps are done');
+    await tab.see('ends when its work is undone and settled');
     await work(admin, 'work');
     assert.equal((await admin.instance(instanceId)).status, 'terminated');
 
@@ -32,8 +33,11 @@ for (const target of hasBrowser ? anyDatabase() : [])
     await tab.page.goto(`${admin.url}/console/instances?processId=order&status=running`);
     await tab.button('Change all').click();
     await tab.page.getByLabel('Action').selectOption('cancel');
+    await tab.page.getByLabel('Abandon').check();
     await tab.see(/1 instance, such as .*leaves these undo steps.*refund/);
-    const { id } = (await admin.post('/sutra/operations', { action: 'cancel', filter: { ids: other } })).body;
+    const { id } = (
+      await admin.post('/sutra/operations', { action: 'cancel', filter: { ids: other }, abandon: true })
+    ).body;
     await tab.page.goto(`${admin.url}/console/operations/${id}`);
     await tab.see(/leaves these undo steps.*refund/);
     await tab.close();

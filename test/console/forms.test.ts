@@ -47,12 +47,17 @@ const forms = {
     },
   },
   'nested.form': { components: [rowsOf('boxes', rowsOf('items', field('textfield', 'name', 'Name')))] },
+  'secret.form': {
+    components: [
+      field('textfield', 'safe.pin', 'Pin', { validate: { required: true } }),
+      field('textfield', 'pin.hint', 'Hint', { validate: { required: true } }),
+    ],
+  },
   'mixed.form': {
     components: [
       { type: 'text', text: 'For {{unset}}[{{surname}}]' },
       field('textfield', 'note', 'Note{{unset}}'),
       field('textfield', 'address', 'Address', { readonly: true }),
-      field('textfield', 'pin', 'Pin'),
       field('number', 'amount', 'Amount', { appearance: { suffixAdorner: 'EUR' } }),
       field('number', 'price', 'Price', { serializeToString: true, decimalDigits: 2 }),
       field('textarea', 'why', 'Why so little', { conditional: { hide: '=amount > 100' } }),
@@ -166,10 +171,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const run = await Saga.begin(engine, [saga(pay())]);
       const task = await run.take('pay');
       await run.interrupt();
-      await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+      await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
       await run.complete(task);
       await tab.go(`instances/${run.id}`);
-      await tab.see('its undo steps can no longer run');
+      await tab.see('No undo steps can run for it');
       await tab.go('incidents?kind=outcome-unknown');
       await tab.button('Let go').click();
       await tab.confirm('Let go');
@@ -182,7 +187,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         await run.fail(await run.take('pay'), 'unknown');
         await run.interrupt();
         await tab.go(`instances/${run.id}`);
-        await tab.see('compensation waits for a decision');
+        await tab.see('its flow waits for a decision');
         await tab.button('Undo').click();
         await page.getByLabel('Result, as JSON').fill('{"id": "found"}');
         await tab.confirm('Undo');
@@ -262,18 +267,26 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         address: 'Long Lane\nLittle Harbour',
         note: { nested: true },
       };
-      const instanceId = await begin('mixed', { ...given, pin: 'open sesame' });
+      const instanceId = await begin('mixed', given);
       await tab.see('For [null]');
       assert.equal(await input('Note').inputValue(), '');
-      const sent = page.waitForRequest(/complete$/);
       assert.deepEqual(await complete(instanceId), {
         ...given,
-
         price: null,
         why: '',
         receipt: null,
       });
-      assert.ok(!('pin' in (await sent).postDataJSON().variables));
+    });
+
+    it('shows and sends the secrets that a form names, and no others', async () => {
+      const named = { safe: { pin: 'open sesame' }, pin: { hint: 'a seed' } };
+      const instanceId = await begin('secret', { ...named, pin: { hint: 'a seed', spare: 'abracadabra' } });
+      const valueOf = (label) => page.getByRole('textbox', { name: label }).inputValue();
+      assert.deepEqual([await valueOf('Pin'), await valueOf('Hint')], ['open sesame', 'a seed']);
+      assert.doesNotMatch(await page.content(), /abracadabra/);
+      const sent = page.waitForRequest(/complete$/);
+      assert.deepEqual(await complete(instanceId), {});
+      assert.deepEqual((await sent).postDataJSON().variables, named);
     });
 
     it('keeps every digit of a number, or says that it cannot', async () => {

@@ -213,7 +213,6 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const task = await open(admin, 'check', {
         customerName: MARKUP,
         pin: 'open sesame',
-        copy: 'the pin is open sesame',
         story: 'word '.repeat(100),
         scan: 'QUJD'.repeat(5_000),
         lines: [{}, { isOk: true }],

@@ -290,7 +290,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('succeeded');
     });
 
-    it('offers no bulk retry for a charge whose outcome is unknown, and records its result', async (test) => {
+    it('repeats in no bulk retry a charge whose outcome is unknown, and records its result', async (test) => {
       const channels =
         '  - { name: charge, transport: pull, task: { effect: once, timeout: PT1M, on-terminal: suspend } }';
       const inside = `<startEvent id="s"/>${call('c', 'charge')}${flows('s -> c')}`;
@@ -302,9 +302,14 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         lockToken,
         errorMessage: 'timed out',
       });
-      const { page, button, confirm, see } = await tabOf(test, ADMIN_KEY, 'incidents?processId=bank');
-      await see('Decide one by one');
-      assert.equal(await button('Retry all').count(), 0);
+      const { page, button, confirm, see, errors } = await tabOf(test, ADMIN_KEY, 'incidents?processId=bank');
+      await button('Retry all').click();
+      const dialog = page.getByRole('dialog');
+      await dialog.getByRole('button', { name: 'Retry', exact: true }).click();
+      await see('0 of 1 retried');
+      await see('may have had its effect; check that');
+      assert.match(errors.splice(0).join(), /^[^,]*status of 409[^,]*$/);
+      await dialog.getByText('Close', { exact: true }).click();
       await page.getByRole('link', { name: 'PAY-1' }).first().click();
       await page.getByLabel('Attempts').getByText('outcome unknown').waitFor();
       assert.equal(await button('Retry').count(), 0);
@@ -344,6 +349,39 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.deepEqual(await button('Edit').evaluateAll((all) => all.map(({ title }) => title)), [
         'Edit note',
       ]);
+    });
+
+    it('says why a value is hidden, and reveals it only to a revealer, while the dialog is open', async (test) => {
+      await admin.deploy({
+        'package.yaml': "labels: { tenant: acme, module: pins, version: '1' }",
+        'flows/pins.yaml': `variables: { pin: { sensitive: true }, box: { shows: [size] } }
+steps: [{ set: { box: '=if pin = "" then null else {size: 4, code: pin}' } }, { user-task: Wait }]`,
+      });
+      const { body } = await admin.post('/sutra/processes/pins/start', { variables: { pin: 'p-9876' } });
+      const tabWith = async (...roles) => {
+        const grants = roles.map((role) => ({ role }));
+        return tabOf(test, (await principalWith(admin, grants)).key, `instances/${body.instanceId}`);
+      };
+      const operator = await tabWith('operator');
+      await operator.see('Hidden, because it is declared sensitive.');
+      await operator.see('A part is hidden, because it comes from the sensitive pin.');
+      await operator.see('sensitive: false');
+      assert.deepEqual(
+        [await operator.button('Reveal').count(), await operator.button('Edit').count()],
+        [0, 0],
+      );
+
+      const { page, button, see, confirm, checkAccessibility } = await tabWith('viewer', 'revealer');
+      await button('Reveal').click();
+      await page.getByLabel('Reason').fill('ticket 4711');
+      await page.getByRole('dialog').getByRole('button', { name: 'Reveal' }).click();
+      await see('p-9876');
+      await checkAccessibility();
+      await confirm('Close');
+      await button('Reveal').click();
+      await page.getByLabel('Reason').waitFor();
+      const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage, history.state]));
+      assert.doesNotMatch(stored + (await page.content()), /p-9876/);
     });
 
     it('has no serious accessibility finding, no error and no sideways scrolling on any page', async (test) => {

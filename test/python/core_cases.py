@@ -70,7 +70,7 @@ class CoreTest(WithJobs):
         worker, instance_id = self.held_before_handler(False), self.client.start("trip")
         worker.start()
         task = (await self.event()).task
-        self.client.cancel_instance(instance_id, compensate=True)
+        self.client.cancel_instance(instance_id)
         await self.until(lambda: worker.health().abandoned)
         self.opened.set()
         await self.event()

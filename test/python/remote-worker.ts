@@ -63,8 +63,8 @@ export class PythonWorker extends EventEmitter {
     };
     try {
       tell('return', await this.#options.channels[task.channel](task, context));
-    } catch ({ name, message, code, variables, retryAfter }) {
-      tell('raise', { name, message, code, variables, retryAfter });
+    } catch ({ name, message, code, variables, retryAfter, outcome }) {
+      tell('raise', { name, message, code, variables, retryAfter, outcome });
     }
     this.#runs.delete(key);
   }

@@ -33,7 +33,7 @@ def error_of(told):
     if told["name"] == "NonRetryableError":
         return sutra.NonRetryableError(told["message"])
     if told["name"] == "RetryableError":
-        return sutra.RetryableError(told["message"], retry_after=told["retryAfter"])
+        return sutra.RetryableError(told["message"], retry_after=told["retryAfter"], outcome=told["outcome"])
     return (TimeoutError if told["name"] == "TimeoutError" else RuntimeError)(told["message"])
 
 

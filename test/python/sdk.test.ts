@@ -55,7 +55,10 @@ if (hasPython) {
       await created(
         admin.post('/admin/releases', { digest: RELEASE, tenant: 'acme', module: 'shop', capabilities }),
       );
-      const grants = ['producer', 'viewer', 'worker', 'operator'].map((role) => ({ role, tenant: 'acme' }));
+      const grants = ['producer', 'viewer', 'worker', 'operator', 'revealer'].map((role) => ({
+        role,
+        tenant: 'acme',
+      }));
       env = {
         ...PYTHON_ENV,
         RELEASE,

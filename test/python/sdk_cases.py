@@ -326,6 +326,8 @@ class SdkTest(unittest.TestCase):
         variables = self.client.wait_for_instance(instance_id)["variables"]
         self.assertEqual((variables["approved"], variables["news"]), (True, {"at": 9}))
         self.assertEqual(self.client.cancel_instance(self.client.start("review"))["status"], "terminated")
+        revealed = self.client.reveal_instance(self.client.start("review", {"n": 1}), "ticket 4711")
+        self.assertEqual(revealed["variables"]["n"], 1)
         cancelled = self.client.cancel_instance(self.client.start("review"), compensate=True)
         self.assertEqual(cancelled["status"], "terminated")
 

@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { RetryableError } from '../../worker/index.ts';
 import { gate, replicas } from '../channels/pull/streams/scene.ts';
 import { LOOP, pay, saga, Saga } from '../features/contracts/saga.ts';
 import { Stage } from '../features/contracts/stage.ts';
@@ -27,7 +28,7 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       const handler = async ({ body }, { signal }) => {
         begunCount += 1;
         await eventually(() => signal.aborted);
-        if (body.item === 'b') throw new Error('the bank refuses');
+        if (body.item === 'b') throw new RetryableError('the bank refuses', { outcome: 'failed' });
         return body.item === 'a' ? { id: 'a' } : null;
       };
       const channels = { [run.channel('pay')]: handler };
@@ -50,7 +51,6 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       );
       await run.resolve(asked, { action: 'undo', result: { id: 'c' } });
       assert.deepEqual((await run.undoAll()).toSorted(), ['a', 'c']);
-      assert.equal((await run.events()).filter((event) => event === 'undoSkipped').length, 1);
     });
 
     it('does not know the outcome of an undoable call whose result the engine refuses', async (test) => {

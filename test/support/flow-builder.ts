@@ -79,7 +79,6 @@ export function flow(id: string, steps: Steps, options: FlowOptions = {}): Flow 
     variables: pairs(variables).map(({ name, value }) => ({
       name,
       type: value,
-      isSensitive: false,
       isTransient: false,
     })),
     starts,

@@ -17,9 +17,9 @@ import {
   type ScopeStart,
   type SequenceFlow,
   type SubProcess,
-  type VariableDeclaration,
 } from '../../definitions/model/model.ts';
 import { rulesOf } from '../../definitions/model/rules.ts';
+import type { VariableDeclaration } from '../../definitions/model/variables/variable-declaration.ts';
 import { place } from './model-parts.ts';
 
 /** A node before it is put into a process; the children of a sub-process with it. */
@@ -121,7 +121,7 @@ export function declarations(names: readonly string[] = []): ReadonlyMap<string,
 }
 
 function declared(text: string): VariableDeclaration {
-  return { name: text.replace('~', ''), type: null, isSensitive: false, isTransient: text.startsWith('~') };
+  return { name: text.replace('~', ''), type: null, isTransient: text.startsWith('~') };
 }
 
 function collect(specs: readonly NodeSpec[], parentId: string, into: Map<string, FlowNode>): void {

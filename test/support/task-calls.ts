@@ -7,7 +7,7 @@ import { silentLog } from '../../engine/telemetry/observe.ts';
 
 /** Seeded tasks name these deployments, which have no package and so no sensitive values. */
 const live = ['dep-1', 'dep-2'].map((deploymentId) => ({ model: { deploymentId } }));
-for (const { model } of live) keepSummary(model, { sensitiveNames: [] });
+for (const { model } of live) keepSummary(model, { hasSecrets: false });
 
 export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
   const retryDefaults = {
@@ -21,8 +21,9 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
     deployments: {
       compiledModel: () => undefined,
       model: () => Promise.resolve(null),
+      lazyModel: (deploymentId) =>
+        Promise.resolve(live.find(({ model }) => model.deploymentId === deploymentId)?.model ?? null),
       live: () => live,
-      hasFormerSecrets: () => false,
     },
     remembered: new RowCache(),
     retryDefaults,

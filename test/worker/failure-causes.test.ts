@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isUnanswered } from '../../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError, Worker } from '../../worker/index.ts';
 import { Stage } from '../features/contracts/stage.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -43,20 +42,10 @@ const FAILURES = {
   'an unreadable cause': [wrapped(unreadable), 'outer', /cannot be read$/],
   'a huge cause': [wrapped(new Error('x '.repeat(200_000))), 'outer', /characters were cut]$/],
   'a credential': [wrapped(new Error('postgres://ada:PRIVATE@db/shop')), 'outer', /db\/shop/],
-  'a sensitive value': [({ pan }) => wrapped({ message: `no card ${pan}` })(), 'outer', /no card/],
   'explicit details': [wrapped(new Error('PRIVATE'), { details: 'mine' }), 'outer', /^mine$/],
 };
 const fail = (body) => FAILURES[body.name][0](body);
-const flow = (call) =>
-  `variables: { pan: { sensitive: true } }\nsteps: [{ call: '${call}', input: { name: =name, pan: =pan } }]`;
-
-it('doubts the outcome if a part of an AggregateError got no answer', () => {
-  const parts = [new Error('refused'), new DOMException('late', 'TimeoutError')];
-  assert.deepEqual(
-    [parts, parts.slice(0, 1)].map((each) => isUnanswered(new AggregateError(each))),
-    [true, false],
-  );
-});
+const flow = (call) => `steps: [{ call: '${call}', input: { name: =name } }]`;
 
 for (const target of anyDatabase()) {
   describe(`the causes of failures, on ${target.name}`, () => {
@@ -92,7 +81,7 @@ for (const target of anyDatabase()) {
 
     async function failedTask(process, name) {
       const { body } = await engine.post(`/sutra/processes/${process}/start`, {
-        variables: { name, pan: 'PRIVATE-4111' },
+        variables: { name },
       });
       const { id } = await eventually(async () =>
         (await engine.get(`/sutra/external-tasks?instanceId=${body.instanceId}`)).body.tasks.find(

@@ -26,7 +26,7 @@ const files = {
   'flows/review.yaml': 'steps: [{ id: approve, user-task: Approve }]',
 };
 
-const READING = /^(?:constructor|inTransaction|decide|follow|(?:get|list|find|waitFor)\w+)$/;
+const READING = /^(?:constructor|inTransaction|decide|follow|(?:get|list|find|reveal|waitFor)\w+)$/;
 const YEARLY = { cron: '0 0 1 1 *', channel: 'yearly' };
 const debounced = (key) => ({ delay: 'PT1H', debounce: { key } });
 const three = (itemOf) => [0, 1, 2].map(itemOf);

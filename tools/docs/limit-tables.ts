@@ -46,6 +46,7 @@ import * as yamlFile from '../../definitions/notations/yaml/reader.ts';
 import { MAX_LAID_OUT_ELEMENTS } from '../../definitions/package/diagram/process-diagram.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
+import { MAX_SHOWN_FIELDS } from '../../definitions/package/secrets/shown-fields.ts';
 import { MAX_FIELD_ERRORS } from '../../engine/codec/form-components.ts';
 import { MAX_FORM_ROWS } from '../../engine/codec/form-rows.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
@@ -53,11 +54,10 @@ import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
-import { MAX_QUOTED_CHARACTERS } from '../../engine/core/hiding/quoted-values.ts';
-import { MAX_SEARCHED } from '../../engine/core/hiding/sensitive-values.ts';
+import { MAX_REDACTED_PLACES } from '../../engine/core/messages/redactions.ts';
+import { MAX_MARKED_VARIABLES } from '../../engine/core/secrets/instance-marks.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
-import { MAX_COPY_NAMES } from '../../engine/core/size-limit.ts';
 import { MAX_JOBS, MAX_WAITING_BYTES } from '../../engine/runs/job-writer.ts';
 import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
@@ -172,15 +172,12 @@ export const LIMITS: Rows = [
     '`SUTRA.COMPAT.MULTIPART_INVALID`',
   ],
   [
-    'Sensitive values of an instance that a view looks for in its errors',
-    count(MAX_SEARCHED),
-    'The errors are withheld whole.',
+    'Variables of an instance that came from a secret',
+    count(MAX_MARKED_VARIABLES),
+    "Readers see none of the instance's variables and texts.",
   ],
-  [
-    'Characters of the former sensitive values that variables still quote',
-    count(MAX_QUOTED_CHARACTERS),
-    "Readers see none of the instance's texts.",
-  ],
+  ['Places that redactors hide in one message', count(MAX_REDACTED_PLACES), 'The whole payload is hidden.'],
+  ["Fields that a channel's schemas show", count(MAX_SHOWN_FIELDS), 'Further fields stay hidden.'],
   [
     'Memory for a history page; its text counts twice (_heap_)',
     size(heap.spareBytes),
@@ -254,11 +251,6 @@ export const LIMITS: Rows = [
     '[Variables of one instance](#large-instances) (_heap_)',
     size(heap.instanceBytes),
     '413 `SUTRA.CORE.INSTANCE_TOO_LARGE`, or the instance fails.',
-  ],
-  [
-    '[Names that one instance hides](security.md#very-short-secrets) for possible copies of a very short or a chosen secret',
-    count(MAX_COPY_NAMES),
-    'The instance fails with `SUTRA.CORE.INSTANCE_TOO_LARGE`.',
   ],
   [
     '[Records and further instances of one turn](#turns-that-reach-much-data) (_heap_)',

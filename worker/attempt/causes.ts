@@ -1,8 +1,8 @@
 /**
  * Describes why a handler has failed: the error, its causes, and the parts of an `AggregateError`.
  *
- * Texts are neither cut, indented nor escaped here, because the engine must still recognise the secrets and sensitive values in
- * them. Of an object only the name, code and message are read, because libraries attach whole requests to their errors.
+ * Texts are neither cut, indented nor escaped here, because the engine must still recognise the credentials in them.
+ * Of an object only the name, code and message are read, because libraries attach whole requests to their errors.
  */
 import { isError } from '../errors.ts';
 
@@ -42,7 +42,7 @@ export function detailsOf(thrown: readonly unknown[], form: 'stack' | 'summary')
   return causes.map((cause) => cause[form] ?? cause.summary).join('\nCaused by: ');
 }
 
-export function partsOf(error: Error): readonly unknown[] {
+function partsOf(error: Error): readonly unknown[] {
   const isAggregate = error instanceof AggregateError || error.name === 'AggregateError';
   return isAggregate && 'errors' in error && Array.isArray(error.errors)
     ? error.errors.slice(0, MAX_CAUSES)

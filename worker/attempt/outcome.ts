@@ -8,7 +8,6 @@ import type { HandlerContext, Task, WorkerHandler } from '../task.ts';
 import { warnOnce } from '../warn-once.ts';
 import { detailsOf } from './causes.ts';
 import { ignoredClassification, ignoredErrors, isFailure } from './ignored-errors.ts';
-import { isUnanswered } from './unanswered.ts';
 
 /** A report is the API call that ends a task's attempt. */
 export type Report =
@@ -45,18 +44,15 @@ export async function outcomeOf(
 ): Promise<Report> {
   const { handler, schema, stringify } = options;
   const completionId = completionIdOf(task);
-  let hasReturned = false;
   try {
     const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
     // An error is never a result, so its handler has only forgotten `throw`.
     if (isError(result)) throw result;
-    hasReturned = true;
     return { call: 'complete', fields: { completionId, ...resultFields(result, stringify, options.log) } };
   } catch (error) {
     try {
-      const report = reportOf(task, error, options);
-      return hasReturned ? afterUnusableResult(task, report) : report;
+      return reportOf(task, error, options);
     } catch (ownError) {
       // A handler without types may throw an error whose fields have the wrong types.
       const message = `what the handler threw cannot be reported: ${messageOf(ownError)}`;
@@ -107,7 +103,6 @@ export function failureReport(
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
     ...failureId(task),
     ...optionFields(failure),
-    ...(task.undoable === true && (isUnanswered(failure) || isUnanswered(error)) && { doubt: 'unanswered' }),
   };
   return { call: 'failure', fields, error, unlockFor: unlockDelayOf(failure) };
 }
@@ -137,21 +132,10 @@ export function optionFields(failure: RetryableError | NonRetryableError): Repor
 /** `sutra work` throws this if a program that it has stopped gives a result. Nothing says whether that program has undone its work. */
 export class ResultAfterStop extends Error {}
 
-/** A handler that the abort has cut short may have sent its request already, so its outcome is unknown unless it says otherwise. */
-export function afterInterruption(report: Report, reason: Error): Report {
-  if (report.call !== 'failure' || !isError(report.error)) return report;
-  const { error } = report;
-  if (error instanceof ResultAfterStop)
-    return { ...report, fields: { ...report.fields, outcome: 'unknown', doubt: 'result-after-stop' } };
-  const isCutShort =
-    error === reason || error.cause === reason || ['AbortError', 'CanceledError'].includes(error.name);
-  return isCutShort ? { ...report, fields: { outcome: 'unknown', ...report.fields } } : report;
-}
-
-/** The work is done although its result cannot be reported, so compensation must not skip it like an ordinary failure. */
-export function afterUnusableResult(task: Task, report: Report): Report {
-  if (task.undoable !== true || report.call !== 'failure') return report;
-  return { ...report, fields: { ...report.fields, outcome: 'unknown' } };
+/** Tells the engine if a failure stands for a result that came after the stop. */
+export function afterInterruption(report: Report): Report {
+  if (report.call !== 'failure' || !(report.error instanceof ResultAfterStop)) return report;
+  return { ...report, fields: { ...report.fields, doubt: 'result-after-stop' } };
 }
 
 export const RESULT_MISSING =

@@ -53,7 +53,6 @@ import {
   type Report,
   afterInterruption,
   afterSeenInterruption,
-  afterUnusableResult,
   withNeededResult,
 } from './outcome.ts';
 import { Publisher } from './publisher.ts';
@@ -254,7 +253,7 @@ export class TaskRun implements Running {
     const report = hasTimedOut ? { ...given, fields: { ...given.fields, timedOut: true } } : given;
     if (loss !== null && this.#isInterrupted) {
       const judged = this.#hasSeenStop ? afterSeenInterruption(this.task, report, this.#options.log) : report;
-      await this.#report(afterInterruption(judged, loss.reason), true);
+      await this.#report(afterInterruption(judged), true);
     } else if (loss !== null && loss.code !== null) {
       if (loss.reason instanceof WithdrawnError && report.call !== 'failure')
         await this.#report(report, true);
@@ -365,8 +364,7 @@ export class TaskRun implements Running {
         refused.status === 400 || isTooLarge(refused)
           ? new NonRetryableError(message, { details: '' })
           : new RetryableError(message, { details: '' });
-      const failed = failureReport(this.task, failure, callErrorOf(refused));
-      await this.#report(call === 'complete' ? afterUnusableResult(this.task, failed) : failed, hasLock);
+      await this.#report(failureReport(this.task, failure, callErrorOf(refused)), hasLock);
       return;
     }
     const fields = amendedFailure(report.fields, refused.attributes);

@@ -52,9 +52,38 @@ export interface Instance<Variables = Readonly<Record<string, unknown>>> {
   readonly processId: string;
   readonly status: 'running' | 'failed' | 'completed' | 'terminated';
   readonly variables: Variables;
+  /** Maps each variable that `variables` leaves out to the secret from which it came. It is absent without secrets. */
+  readonly hiddenBy?: Readonly<Record<string, string>>;
   readonly failure: { readonly code: string; readonly message: string } | null;
   /** The ids of the ends that it has reached. They are null until it has ended, and if a release before 0.7.0 has run it. */
   readonly ends?: readonly string[] | null;
+}
+
+export interface RevealOptions extends CallOptions {
+  /** `parts.next` of the answer before, for the next runs of a parallel loop. */
+  readonly partsAfter?: number;
+}
+
+export interface RevealedInstance<Variables = Instance['variables']> {
+  readonly instanceId: string;
+  readonly variables: Variables;
+  /** These are the open sub-processes, called flows and runs of loops. */
+  readonly scopes: readonly { readonly elementId: string; readonly variables: Instance['variables'] }[];
+  readonly parts: { readonly next: number | null };
+  /** `hiddenMessage` is the whole text, if `message` withholds some of it. */
+  readonly failure: {
+    readonly code: string;
+    readonly message: string;
+    readonly hiddenMessage?: string;
+  } | null;
+  readonly lastErrors: readonly {
+    readonly kind: 'task' | 'delivery';
+    readonly id: string;
+    readonly elementId: string;
+    readonly channel: string;
+    readonly message: string;
+    readonly details: string | null;
+  }[];
 }
 
 export interface WaitOptions extends CallOptions {
@@ -242,13 +271,15 @@ export interface Signalled {
 export interface CancelOptions extends CallOptions {
   /** The instance's history shows this text. */
   readonly reason?: string;
-  /** The instance runs the undo steps of its finished work, and is `running` until they are done. */
-  readonly compensate?: boolean;
+  /** The instance ends at once. No undo step runs, and no call is awaited. */
+  readonly abandon?: boolean;
+  /** This does nothing, because the undo steps run by default. */
+  readonly compensate?: true;
 }
 
 export interface ChangedInstance extends Pick<Instance, 'status'> {
   readonly instanceId: string;
-  /** A cancellation names here the undo steps that it has left. */
+  /** A cancellation names here the undo steps and the unsettled calls that it has left. */
   readonly warnings?: readonly string[];
 }
 

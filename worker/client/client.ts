@@ -220,12 +220,24 @@ export class Client {
     return this.#caller.json({ method: 'GET', path: '/sutra/instances', query, signal });
   }
 
-  /** Ends an instance where it is, or with `compensate` after its undo steps. */
+  /** Returns an instance's variables and errors with nothing hidden. It needs the role `revealer`, and the audit log keeps the reason. */
+  async revealInstance<Variables = T.Instance['variables']>(
+    id: string,
+    reason: string,
+    options: T.RevealOptions = {},
+  ): Promise<T.RevealedInstance<Variables>> {
+    checkOptions('revealInstance', options);
+    const { partsAfter, signal } = options;
+    const path = `/sutra/instances/${encodeURIComponent(id)}/reveal`;
+    return this.#caller.json({ method: 'POST', path, body: { reason, partsAfter }, signal });
+  }
+
+  /** Stops an instance and runs its undo steps. It is `running` until they are done and its calls are settled. */
   async cancelInstance(id: string, options: T.CancelOptions = {}): Promise<T.ChangedInstance> {
     checkOptions('cancelInstance', options);
-    const { reason, compensate, signal } = options;
+    const { reason, abandon, compensate, signal } = options;
     const path = `/sutra/instances/${encodeURIComponent(id)}/cancel`;
-    const body = { reason, compensate };
+    const body = { reason, abandon, compensate };
     return this.#caller.json({ method: 'POST', path, headers: keyHeader(), body, signal });
   }
 

@@ -96,10 +96,15 @@ export function lockedAtMsOf({ lockExpiresAt, lockMs }: LockedTask): number {
   return Math.round(lockExpiresAt.getTime() - lockMs);
 }
 
+/** Returns the time at which the call's timeout stops the worker, or null if it does not. */
+export function workerDeadlineOf({ policy, deadline }: LockedTask): Date | null {
+  return policy.outlastsDeadline === true ? null : deadline;
+}
+
 /** Returns the time at which the attempt ends even if its lock is extended, or null if there is no such limit. */
 export function attemptDeadlineOf(task: LockedTask): Date | null {
-  const { terms, deadline } = task;
-  const { timeoutMs } = terms;
+  const deadline = workerDeadlineOf(task);
+  const { timeoutMs } = task.terms;
   if (timeoutMs === null) return deadline;
   const timesOutAtMs = lockedAtMsOf(task) + timeoutMs;
   return new Date(Math.min(timesOutAtMs, deadline?.getTime() ?? Infinity));

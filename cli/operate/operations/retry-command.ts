@@ -5,7 +5,7 @@ import { shellWord } from '../../../base/quote-text.ts';
 import type { EngineClient } from '../../client/engine-client.ts';
 import { rowOf, type Row } from '../../client/row.ts';
 import { changeCommand } from '../change-commands.ts';
-import { inWords, postKeepingDoubt } from '../changes.ts';
+import { inWords } from '../changes.ts';
 import { instanceColumns } from '../columns.ts';
 import { note } from '../command.ts';
 import { failedInstanceFilters, queryOf, type Filter } from '../filters.ts';
@@ -33,21 +33,14 @@ const retry: ChangeCommand = {
     'Run failed instances again from where they failed, once the cause is gone. Given the id of a stuck instance, retry its tasks and deliveries.',
   noun: 'instance',
   idField: 'instanceId',
-  send: (client, id, { reason, endsDoubt }) => {
-    const path = `/admin/instances/${id}/retry`;
-    const body = reason === undefined ? undefined : { reason };
-    return endsDoubt === true ? client.post(path, body) : postKeepingDoubt(client, path, body);
-  },
-  // A call can time out in doubt between the listing of its instance and the retry.
-  prepare: (client, ids, options) => withIncidentsAtPath(client, { ...options, endsDoubt: ids.length > 0 }),
+  send: (client, id, { reason }) =>
+    client.post(`/admin/instances/${id}/retry`, reason === undefined ? undefined : { reason }),
+  prepare: (client, _, options) => withIncidentsAtPath(client, options),
   operation: ({ stuck }) => (stuck === true ? null : { action: 'retry' }),
   found: {
     route: instanceList,
     state: ({ stuck }) => (stuck === true ? [FAILED, STUCK] : [FAILED]),
-    isMeant: (row, options) =>
-      row['status'] === 'failed'
-        ? rowOf(row, 'failure')?.['code'] !== 'SUTRA.CALL.OUTCOME_UNKNOWN'
-        : hasMatchingIncident(row, options),
+    isMeant: (row, options) => row['status'] === 'failed' || hasMatchingIncident(row, options),
     filters: [...failedInstanceFilters, stuckFilter],
     columns: instanceColumns,
   },

@@ -2,8 +2,17 @@
  * Formats an instance for an operator: where it stands, what it waits for, why it failed, and which commands can help.
  *
  * V1 The message of a failure is never cut, because the reader needs it most.
- * V2 Variables that the engine withholds are listed as hidden, so that nobody thinks that they are missing.
+ * V2 Variables that the engine withholds are listed as hidden, with the reason, so that nobody thinks that they are missing.
  */
+import {
+  canDeclarationShow,
+  hiddenVariablesOf,
+  hidesAnything,
+  HOW_TO_DECLARE,
+  ownUnlistedWords,
+  type HidingScope,
+} from '../../../base/operate/hidden-words.ts';
+import { holdWords } from '../../../base/operate/hold-words.ts';
 import { shellWord } from '../../../base/quote-text.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { rowOf, rowsOf, shown, stringField, type Row } from '../../client/row.ts';
@@ -14,12 +23,36 @@ import { isFailing } from './row-notes.ts';
 
 export function formatInstance(instance: Row, nowMs: number, width: number | null): string {
   const facts = [...headFacts(instance, nowMs), ...stateFacts(instance, nowMs)];
-  const sheet = formatSheet(facts, width);
-  const failure = rowOf(instance, 'failure');
+  return withFailure(formatSheet(facts, width), rowOf(instance, 'failure'));
+}
+
+/** Formats the answer to a reveal. No line is cut, because each further look needs another entry in the audit log. */
+export function formatRevealed(revealed: Row): string {
+  const next = shown(rowOf(revealed, 'parts') ?? {}, 'next');
+  const facts: readonly Fact[] = [
+    ['instance', [shown(revealed, 'instanceId')]],
+    ['variables', variableLines(revealed)],
+    ['scopes', rowsOf(revealed, 'scopes').flatMap((scope) => scopeLines(scope, hidingOf(revealed)))],
+    ['parts', next === '' ? [] : [`more are open: --parts-after ${next}`]],
+    ['last errors', rowsOf(revealed, 'lastErrors').flatMap(revealedErrorLines)],
+  ];
+  return withFailure(formatSheet(facts, null), rowOf(revealed, 'failure'));
+}
+
+function revealedErrorLines(error: Row): readonly string[] {
+  const texts = ['message', 'details'].flatMap((field) => stringField(error, field)?.split('\n') ?? []);
+  return [
+    `${shown(error, 'kind')} ${shown(error, 'id')} on channel ${shown(error, 'channel')}`,
+    ...texts.map((line) => `  ${line}`),
+  ];
+}
+
+function withFailure(sheet: string, failure: Row | null): string {
   if (failure === null) return sheet;
   const element = stringField(failure, 'elementId');
   const place = element === null ? '' : ` at ${element}`;
-  return `${sheet}\n\nFAILED${place}: ${shown(failure, 'code')}\n  ${onOneLine(stringField(failure, 'message') ?? '')}`.trimEnd();
+  const message = stringField(failure, 'hiddenMessage') ?? stringField(failure, 'message') ?? '';
+  return `${sheet}\n\nFAILED${place}: ${shown(failure, 'code')}\n  ${onOneLine(message)}`.trimEnd();
 }
 
 function headFacts(instance: Row, nowMs: number): readonly Fact[] {
@@ -28,7 +61,9 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
     return text === '' ? [] : [text];
   };
   const cancelling =
-    instance['isCancelling'] === true ? ['cancelled, and ends when its undo steps are done'] : [];
+    instance['isCancelling'] === true
+      ? ['cancelled, and ends when its undo steps are done and its calls are settled']
+      : [];
   return [
     ['instance', [shown(instance, 'id')]],
     ['status', [instanceState(instance), ...cancelling]],
@@ -51,10 +86,11 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
 }
 
 function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
+  const hiding = hidingOf(instance);
   return [
     ['variables', variableLines(instance)],
-    ['hidden', hiddenNames(instance)],
-    ['scopes', rowsOf(instance, 'scopes').flatMap(scopeLines)],
+    ['hidden', hiddenLines(hiding, hiding)],
+    ['scopes', rowsOf(instance, 'scopes').flatMap((scope) => scopeLines(scope, hiding))],
     ['tokens', rowsOf(instance, 'tokens').map(tokenLine)],
     ['parts', partsLines(rowOf(instance, 'parts'))],
     ['waits for', rowsOf(instance, 'waits').map((wait) => waitLine(wait, nowMs))],
@@ -66,31 +102,59 @@ function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
 
 function interruptedFacts(calls: readonly Row[]): readonly Fact[] {
   const lines = calls.flatMap((call) => [
-    `call ${shown(call, 'number')} at ${shown(call, 'elementId')}: ${shown(call, 'state')}`,
+    `call ${shown(call, 'number')} at ${shown(call, 'elementId')}: ${shown(call, 'state')}${undoWords(call)}`,
     `  key ${shown(call, 'idempotencyKey')}`,
   ]);
   return lines.length === 0 ? [] : [['interrupted', lines]];
 }
 
+function undoWords({ hasSucceeded, isPastUndoing }: Row): string {
+  return `${hasSucceeded === true ? ', has succeeded' : ''}${isPastUndoing === true ? ', no undo steps can run' : ''}`;
+}
+
 function variableLines(holder: Row): readonly string[] {
-  if (holder['areVariablesWithheld'] === true) return ['withheld: the engine cannot read the deployment'];
   const variables = rowOf(holder, 'variables') ?? {};
   return Object.entries(variables).map(([name, value]) => `${name} = ${toPlainJson(value)}`);
 }
 
-function hiddenNames(holder: Row): readonly string[] {
-  const names = holder['hiddenVariables'];
-  return Array.isArray(names) && names.length > 0 ? [names.map(String).join(', ')] : [];
+function hidingOf(holder: Row): HidingScope {
+  const causes = rowOf(holder, 'hiddenBy');
+  return {
+    variables: holder['variables'] === null ? null : (rowOf(holder, 'variables') ?? {}),
+    hiddenBy:
+      causes === null
+        ? undefined
+        : Object.fromEntries(Object.keys(causes).map((name) => [name, shown(causes, name)])),
+    unlistedBy: stringField(holder, 'unlistedBy') ?? undefined,
+  };
+}
+
+function hiddenLines(scope: HidingScope, instance: HidingScope): readonly string[] {
+  const named = hiddenVariablesOf(scope).map(
+    ({ name, isPartial, reason }) => `${isPartial ? 'part of ' : ''}${name}: ${reason}`,
+  );
+  const unlisted = ownUnlistedWords(scope, instance);
+  return unlisted === null ? named : [...named, unlisted];
+}
+
+/** Returns the ways to see the hidden variables, if there are any. */
+export function hiddenAdvice(instance: Row): readonly string[] {
+  const scopes = [instance, ...rowsOf(instance, 'scopes')].map(hidingOf);
+  if (!scopes.some(hidesAnything)) return [];
+  return [
+    `\nTo see what is hidden, with the role revealer:\n  sutra instance reveal ${shown(instance, 'id')} --reason <text>`,
+    ...(scopes.some(canDeclarationShow) ? [HOW_TO_DECLARE] : []),
+  ];
 }
 
 /** Formats an inner scope of the process, with its variables. */
-function scopeLines(scope: Row): readonly string[] {
+function scopeLines(scope: Row, instance: HidingScope): readonly string[] {
   const index = shown(scope, 'index');
   const called = rowOf(scope, 'called');
   const name =
     `${shown(scope, 'id')} ${shown(scope, 'elementId')}${index === '' ? '' : `, run ${String(Number(index) + 1)}`}` +
     (called === null ? '' : `, process ${shown(called, 'processId')} of ${shown(called, 'deploymentId')}`);
-  const hidden = hiddenNames(scope).map((names) => `hidden: ${names}`);
+  const hidden = hiddenLines(hidingOf(scope), instance).map((line) => `hidden: ${line}`);
   return [name, ...[...variableLines(scope), ...hidden].map((line) => `  ${line}`)];
 }
 
@@ -109,7 +173,11 @@ function partsLines(parts: Row | null): readonly string[] {
 }
 
 function waitLine(wait: Row, nowMs: number): string {
-  return `${waitWords(wait, nowMs)}, at ${shown(wait, 'elementId')}`;
+  const doubt =
+    wait['incident'] === 'unanswered'
+      ? `; the outcome of call ${shown(wait, 'id')} is unknown, key ${shown(wait, 'idempotencyKey')}`
+      : '';
+  return `${waitWords(wait, nowMs)}${doubt}, at ${shown(wait, 'elementId')}`;
 }
 
 function waitWords(wait: Row, nowMs: number): string {
@@ -131,10 +199,14 @@ function waitWords(wait: Row, nowMs: number): string {
     case 'call':
       if (wait['hasKeptOutcome'] === true)
         return `the repair, with the answer of channel ${shown(wait, 'channel')} kept`;
+      if (wait['isOverdue'] === true)
+        return `the end of the attempt on channel ${shown(wait, 'requestChannel')}, which has timed out`;
       if (wait['acceptedWith'] !== undefined) return laterResponseWords(wait);
       return `answer on channel ${shown(wait, 'channel')}, attempt ${shown(wait, 'attempt')}${aliasWords(wait)}`;
     case 'signal':
       return `signal ${shown(wait, 'name')}`;
+    case 'hold':
+      return holdWords(wait['callNumbers'], wait['before']);
     default:
       return `${kind}, token ${shown(wait, 'tokenId')}`;
   }
@@ -198,7 +270,8 @@ export function instanceAdvice(instance: Row): readonly string[] {
   if (code === 'SUTRA.CORE.BLOCKED') return [];
   const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
-    ...(isRetriable ? retryAdvice(instance) : []),
+    ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${shown(instance, 'id')}`] : []),
+    ...resolveAdvice(instance),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).flatMap(deliveryAdvice),
     ...failing
@@ -212,15 +285,26 @@ export function instanceAdvice(instance: Row): readonly string[] {
   ];
 }
 
-function retryAdvice(instance: Row): readonly string[] {
-  const [id, failure] = [shown(instance, 'id'), rowOf(instance, 'failure') ?? {}];
-  const retry = `sutra instance retry ${id}`;
-  if (failure['code'] !== 'SUTRA.CALL.OUTCOME_UNKNOWN') return [...setAdvice(instance), retry];
-  const from = shellWord(shown(failure, 'elementId'));
-  return [
-    `${retry}   # if the request had no effect, or this step does other work`,
-    `sutra instance move ${id} --from ${from} --to <element>   # if the work is done`,
-  ];
+function resolveAdvice(instance: Row): readonly string[] {
+  const resolve = (number: string, how: string): string =>
+    `sutra instance resolve ${shown(instance, 'id')} ${number} ${how}`;
+  const waiting = rowsOf(instance, 'waits')
+    .filter((wait) => wait['incident'] === 'unanswered')
+    .map((wait) => [
+      resolve(shown(wait, 'id'), '--result <json>   # if its work was done'),
+      resolve(shown(wait, 'id'), '--not-done   # if it was not'),
+    ]);
+  const interrupted = rowsOf(instance, 'interruptedCalls')
+    .filter((call) => call['state'] === 'incident')
+    .map((call) =>
+      call['isPastUndoing'] === true
+        ? [resolve(shown(call, 'number'), '--let-go   # when you have dealt with its effect, if it had one')]
+        : [
+            resolve(shown(call, 'number'), '--undo <json>   # if its work was done'),
+            resolve(shown(call, 'number'), '--let-go   # if it was not'),
+          ],
+    );
+  return [...waiting, ...interrupted].slice(0, 3).flat();
 }
 
 /** A step in a called flow or a loop has variables of its own, which a plain `instance set` does not reach. */
@@ -239,7 +323,7 @@ function setAdvice(instance: Row): readonly string[] {
   ];
 }
 
-function taskAdvice(task: Row): readonly string[] {
+export function taskAdvice(task: Row): readonly string[] {
   return repairAdvice('task', task, effectOf(task) === 'once');
 }
 

@@ -285,7 +285,7 @@ export type FindingList = {
 };
 
 export type HeldGrant = {
-  role: "admin" | "deployer" | "operator" | "viewer" | "producer" | "worker" | "user";
+  role: "admin" | "deployer" | "operator" | "revealer" | "viewer" | "producer" | "worker" | "user";
   tenant?: string;
   module?: string;
   channels?: ReadonlyArray<string>;
@@ -431,6 +431,8 @@ export type InstanceDetail = {
   version: string | null;
   variables: Readonly<Record<string, unknown>> | null;
   hiddenVariables: ReadonlyArray<string>;
+  hiddenBy?: Readonly<Record<string, string>>;
+  unlistedBy?: string;
   isCancelling?: boolean;
   areVariablesWithheld: boolean;
   tokens: ReadonlyArray<{
@@ -459,6 +461,8 @@ export type InstanceDetail = {
     partId: number | null;
     variables: Readonly<Record<string, unknown>> | null;
     hiddenVariables: ReadonlyArray<string>;
+    hiddenBy?: Readonly<Record<string, string>>;
+    unlistedBy?: string;
     repeatedVariables?: ReadonlyArray<string>;
   }>;
   parts: {
@@ -475,6 +479,7 @@ export type InstanceDetail = {
     idempotencyKey: string;
     awaitedUntil: string | null;
     isPastUndoing?: boolean;
+    hasSucceeded?: boolean;
   }>;
   aliases: ReadonlyArray<{
     name: string;
@@ -592,7 +597,7 @@ export type Operation = {
     tokenId?: number | null;
     to: string;
   }> | null;
-  compensate?: boolean;
+  abandon?: boolean;
   from?: string;
   reason: string | null;
   actor: string | null;
@@ -635,7 +640,7 @@ export type OperationDryRun = {
     tokenId?: number | null;
     to: string;
   }> | null;
-  compensate?: boolean;
+  abandon?: boolean;
   from?: string;
   reason?: string | null;
   actor?: string | null;
@@ -958,6 +963,42 @@ export type Retention = {
   operationMs: number;
   workerMs: number;
   auditMs: number;
+};
+
+export type RevealedInstance = {
+  instanceId: string;
+  variables: Readonly<Record<string, unknown>>;
+  scopes: ReadonlyArray<{
+    id: number;
+    parentId: number | null;
+    elementId: string;
+    index: number | null;
+    called: {
+      deploymentId: string;
+      processId: string;
+    } | null;
+    variables: Readonly<Record<string, unknown>>;
+    repeatedVariables?: ReadonlyArray<string>;
+  }>;
+  parts: {
+    open: number;
+    listed: number;
+    next: number | null;
+  };
+  failure: {
+    code: string;
+    message: string;
+    hiddenMessage?: string;
+    elementId: string;
+  } | null;
+  lastErrors: ReadonlyArray<{
+    kind: "task" | "delivery";
+    id: string;
+    elementId: string;
+    channel: string;
+    message: string;
+    details: string | null;
+  }>;
 };
 
 export type RunSummary = {
@@ -1330,17 +1371,17 @@ export type TurnPreview = {
     state: "waiting" | "joining" | "failed";
   }>;
   waits: ReadonlyArray<{
-    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc";
+    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc" | "hold";
     elementId: string;
     tokenId: number | null;
   }>;
   newWaits: ReadonlyArray<{
-    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc";
+    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc" | "hold";
     elementId: string;
     tokenId: number | null;
   }>;
   endedWaits: ReadonlyArray<{
-    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc";
+    kind: "timer" | "message" | "call" | "user-task" | "signal" | "condition" | "ad-hoc" | "hold";
     elementId: string;
     tokenId: number | null;
   }>;
@@ -1517,6 +1558,8 @@ export type Wait = {
   }>;
   isSuspended?: true;
   hasKeptOutcome?: true;
+  isOverdue?: true;
+  incident?: "overdue" | "unanswered";
   acceptedWith?: number;
 } | {
   id: number;
@@ -1533,6 +1576,15 @@ export type Wait = {
   elementId: string;
   partId: number | null;
   kind: "user-task" | "condition" | "ad-hoc";
+} | {
+  id: number;
+  tokenId: number | null;
+  scopeId: number | null;
+  elementId: string;
+  partId: number | null;
+  kind: "hold";
+  before: "request" | "end";
+  callNumbers: ReadonlyArray<number>;
 };
 
 export type Worker = {

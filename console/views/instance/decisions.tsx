@@ -1,5 +1,6 @@
 /** Shows the decisions that an instance has made, with their inputs and matched rules. */
 import { useState } from 'preact/hooks';
+import { hiddenReason } from '../../../base/operate/hidden-words.ts';
 import type { ShownEntry } from '../../../history/shown-entries.ts';
 import { get, path, withQuery } from '../../api/client.ts';
 import { formatJson } from '../../api/json.ts';
@@ -114,10 +115,7 @@ function Explanation({ decision }: { decision: Decision }) {
         }}
       />
       {withheld !== null && (
-        <Notice>
-          The matched rules and the result are hidden, because they could reveal the sensitive variable{' '}
-          <code>{withheld}</code>.
-        </Notice>
+        <Notice>The result is hidden with the matched rules, because {hiddenReason(withheld)}.</Notice>
       )}
       {decision.isOmitted && (
         <Notice>

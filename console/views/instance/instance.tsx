@@ -35,6 +35,7 @@ import { Output } from './output.tsx';
 import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
 import { Rerun } from './rerun.tsx';
+import { Reveal } from './reveal.tsx';
 import { ChosenStep, entryName } from './step-details.tsx';
 import { Timeline } from './timeline.tsx';
 import { useHistory, type LoadedHistory } from './use-history.ts';
@@ -72,7 +73,12 @@ function Instance({ instance }: { instance: InstanceDetail }) {
       title={instance.businessKey ?? `Instance ${shortId(instance.id)}`}
       parent={[diagram.data?.name ?? processId, path`/console/processes/${deploymentId}/${processId}`]}
       badge={<InstanceStatus {...instance} />}
-      actions={<Actions instance={instance} diagram={diagram.data} selected={selected} />}
+      actions={
+        <>
+          <Reveal key={instance.id} instance={instance} nameOf={nameOf} />
+          <Actions instance={instance} diagram={diagram.data} selected={selected} />
+        </>
+      }
     >
       <Summary instance={instance} nameOf={nameOf} />
       <Path
@@ -183,7 +189,7 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
   return (
     <>
       {instance.isCancelling && (
-        <Notice tone="warn">This instance is cancelled. It ends when its undo steps are done.</Notice>
+        <Notice tone="warn">It is cancelled, and ends when its work is undone and settled.</Notice>
       )}
       {failure && (
         <Notice tone="bad">

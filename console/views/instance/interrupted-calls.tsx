@@ -1,4 +1,4 @@
-/** Shows the calls that were interrupted while under way, and lets an operator decide about those without an outcome. */
+/** Shows the calls that were interrupted while under way, and lets an operator decide about any call without an outcome. */
 import { path, post } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { InstanceDetail, InterruptedCall } from '../../api/responses.ts';
@@ -11,11 +11,16 @@ import { TwoLines } from '../../components/values.tsx';
 
 const STATES: Readonly<Record<InterruptedCall['state'], string>> = {
   awaited: 'Waiting for its report',
-  succeeded: 'Succeeded, so compensation undoes it',
+  succeeded: 'Succeeded, and is being undone',
   failed: 'Nothing to undo',
   unknown: 'Outcome unknown',
-  incident: 'Outcome unknown, and any compensation waits for a decision',
+  incident: 'Outcome unknown, so its flow waits for a decision',
 };
+
+function describeCall({ state, isPastUndoing, hasSucceeded }: InterruptedCall): string {
+  if (state !== 'incident' || !isPastUndoing) return STATES[state];
+  return `${hasSucceeded ? 'Succeeded, and no' : 'No'} undo steps can run for it, so deal with its effect by hand`;
+}
 
 export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
   const { id, interruptedCalls = [] } = instance;
@@ -33,12 +38,10 @@ export function InterruptedCalls({ instance, nameOf }: { instance: InstanceDetai
             </div>
             <div>
               <TwoLines below={call.awaitedUntil && `The wait ends ${formatRelative(call.awaitedUntil)}`}>
-                {call.isPastUndoing
-                  ? 'Its undo steps can no longer run, so finish the undoing by hand'
-                  : STATES[call.state]}
+                {describeCall(call)}
               </TwoLines>
             </div>
-            {canOperate && (call.state === 'unknown' || call.state === 'incident') && (
+            {canOperate && call.state === 'incident' && (
               <div class="row end">
                 {!call.isPastUndoing && <Undo instanceId={id} number={call.number} />}
                 <LetGo instanceId={id} number={call.number} />
@@ -71,7 +74,7 @@ function resolve(
 function Undo(call: CallProps) {
   const undo = async (values: FormValues): Promise<string> => {
     await resolve(call, { action: 'undo', result: jsonOf('The result', values['result']) }, values);
-    return 'Compensation undoes the call.';
+    return 'The call is being undone.';
   };
   return (
     <Action label="Undo" title="Undo this call" run={undo}>
@@ -79,6 +82,37 @@ function Undo(call: CallProps) {
       <TextArea label="Result, as JSON" name="result" isRequired />
       <Field label="Reason" name="reason" />
     </Action>
+  );
+}
+
+/** Decides about a call that still waits for its response. */
+export function ResolveWaiting(call: CallProps) {
+  if (!useCan('operate')) return null;
+  const done = async (values: FormValues): Promise<string> => {
+    await resolve(call, { action: 'done', result: jsonOf('The result', values['result']) }, values);
+    return 'The flow goes on.';
+  };
+  const notDone = async (values: FormValues): Promise<string> => {
+    await resolve(call, { action: 'not-done' }, values);
+    return 'The call has timed out.';
+  };
+  return (
+    <div class="row end">
+      <Action label="It was done" title="Record the result of this call" submit="Record" run={done}>
+        <p>The flow goes on with the result that you found at the target of the call.</p>
+        <TextArea label="Result, as JSON" name="result" isRequired />
+        <Field label="Reason" name="reason" />
+      </Action>
+      <Action
+        label="It was not done"
+        title="Record that this call had no effect"
+        submit="Record"
+        run={notDone}
+      >
+        <p>The call times out, so its handler may do the work in another way.</p>
+        <Field label="Reason" name="reason" />
+      </Action>
+    </div>
   );
 }
 
@@ -90,7 +124,10 @@ export function LetGo(call: CallProps) {
   };
   return (
     <Action label="Let go" title="Let this call go" run={letGo}>
-      <p>Do this if the call had no effect, or if you have undone it yourself. Its undo steps never run.</p>
+      <p>
+        Do this if the call had no effect, or if you have dealt with its effect yourself. No undo steps run
+        for it, and a flow that it holds goes on. A call that was not interrupted times out.
+      </p>
       <Field label="Reason" name="reason" />
     </Action>
   );

@@ -1,4 +1,5 @@
 /** Lists the tasks, deliveries, timers, messages and people that an instance is waiting for. */
+import { holdWords } from '../../../base/operate/hold-words.ts';
 import { path, post, withQuery } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Delivery, InstanceDetail, Wait } from '../../api/responses.ts';
@@ -9,6 +10,7 @@ import { Card } from '../../components/layout.tsx';
 import { Status, TwoLines } from '../../components/values.tsx';
 import { TaskActions, TaskState } from '../task.tsx';
 import { TryNow } from './failing-deliveries.tsx';
+import { ResolveWaiting } from './interrupted-calls.tsx';
 import { processIn } from './processes.ts';
 
 const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'call-retry': 'Next attempt' };
@@ -17,11 +19,16 @@ function describeWait(wait: Wait): string {
   if (wait.kind === 'timer') return `${TIMERS[wait.purpose] ?? 'Timer'} ${formatRelative(wait.dueAt)}`;
   if (wait.kind === 'message') return `A message on ${wait.channel}`;
   if (wait.kind === 'call') return describeCall(wait);
+  if (wait.kind === 'hold') return `Waits for ${holdWords(wait.callNumbers, wait.before)}`;
   if (wait.kind === 'signal') return `The signal ${wait.name}`;
   return wait.kind === 'user-task' ? 'A person' : wait.kind === 'condition' ? 'A condition' : 'A command';
 }
 
-function describeCall({ channel, requestChannel, acceptedWith }: Extract<Wait, { kind: 'call' }>): string {
+function describeCall(wait: Extract<Wait, { kind: 'call' }>): string {
+  const { channel, requestChannel, acceptedWith, incident, isOverdue, idempotencyKey } = wait;
+  if (incident === 'unanswered')
+    return `Outcome unknown. Look up the idempotency key ${idempotencyKey} at its target.`;
+  if (isOverdue) return `The end of the attempt on ${requestChannel}, which has timed out`;
   if (acceptedWith === undefined) return `A response on ${channel}`;
   const where = channel === requestChannel ? ', which no channel can bring' : ` on ${channel}`;
   return `A later response${where}. ${requestChannel} answered ${acceptedWith}.`;
@@ -30,7 +37,10 @@ function describeCall({ channel, requestChannel, acceptedWith }: Extract<Wait, {
 export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
   const { openTasks, deliveries, parts } = instance;
   const waits = instance.waits.filter(
-    ({ kind, elementId }) => kind !== 'call' || !openTasks.some((task) => task.elementId === elementId),
+    (wait) =>
+      wait.kind !== 'call' ||
+      wait.isOverdue === true ||
+      !openTasks.some((task) => task.elementId === wait.elementId),
   );
   if (openTasks.length + deliveries.length + waits.length === 0) return null;
   return (
@@ -79,6 +89,9 @@ function WaitItem({ instance, wait, nameOf }: { instance: InstanceDetail; wait: 
       </div>
       {wait.kind === 'timer' && instance.status === 'running' && (
         <FireTimer instanceId={instance.id} wait={wait} name={name} />
+      )}
+      {wait.kind === 'call' && wait.incident === 'unanswered' && (
+        <ResolveWaiting instanceId={instance.id} number={wait.id} />
       )}
       {wait.kind === 'user-task' && (
         <a href={withQuery('/console/tasks', { instanceId: instance.id })}>Show the task</a>

@@ -56,7 +56,9 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
           <Loaded of={preview}>{(data) => <Outcome {...data} nameOf={nameOf} />}</Loaded>
         )}
       </section>
-      {acceptance.choices(preview.error instanceof ApiError && preview.error.attributes['reasons'])}
+      {acceptance.choices(
+        preview.error instanceof ApiError && (preview.error.attributes['reasons'] ?? [preview.error]),
+      )}
       <Field label="Reason" name="reason" hint="Optional. It is recorded in the history." />
     </CommandForm>
   );

@@ -68,18 +68,21 @@ export function Repairs(props: RepairProps) {
 }
 
 function Cancel({ instance, diagram, onClose }: RepairProps & { onClose: () => void }) {
-  const [compensates, setCompensates] = useState(false);
+  // A second cancellation changes nothing, and a blocked instance refuses one.
+  const mustAbandon = instance.isCancelling === true || instance.failure?.code === BLOCKED;
+  const [isChosen, choose] = useState(false);
+  const abandons = mustAbandon || isChosen;
   return (
     <PreviewedCommand
       url={path`/sutra/instances/${instance.id}/cancel`}
-      body={cancelFields(compensates)}
-      submit="Cancel instance"
+      body={cancelFields(abandons)}
+      submit={abandons ? 'Abandon instance' : 'Cancel instance'}
       isDanger
       nameOf={namesOf(diagram)}
       onClose={onClose}
     >
-      {instance.isCancelling !== true && <CancelChoice compensates={compensates} onChange={setCompensates} />}
-      <p>{cancelEffect('The instance', compensates)}</p>
+      {!mustAbandon && <CancelChoice abandons={abandons} onChange={choose} />}
+      <p>{cancelEffect('The instance', abandons)}</p>
     </PreviewedCommand>
   );
 }
@@ -87,9 +90,7 @@ function Cancel({ instance, diagram, onClose }: RepairProps & { onClose: () => v
 function RetryStuck({ id, openTasks, deliveries }: InstanceDetail) {
   if ([...openTasks, ...deliveries].every(({ state }) => state === 'open')) return null;
   const retry = async (): Promise<string> => {
-    const { retriedCount, leftCount } = await post<RetryResult>(
-      path`/admin/instances/${id}/retry?keepDoubt=true`,
-    );
+    const { retriedCount, leftCount } = await post<RetryResult>(path`/admin/instances/${id}/retry`);
     const left = leftCount === 0 ? '' : ` ${plural(leftCount, 'incident')} left.`;
     return `Retried ${formatCount(retriedCount)} of its tasks and deliveries.${left}`;
   };

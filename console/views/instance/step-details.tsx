@@ -1,5 +1,6 @@
 /** Shows what one step was given and gave, who completed it, and which rule matched. */
 import { useState } from 'preact/hooks';
+import { hiddenReason, withheldCauseIn } from '../../../base/operate/hidden-words.ts';
 import { capitalized } from '../../../base/quote-text.ts';
 import { detailIn } from '../../../history/entry-groups.ts';
 import type { Visit } from '../../../history/open-visits.ts';
@@ -89,12 +90,13 @@ function lacksAudit({ element, entries, runs, toMs }: Visit): boolean {
 function Payload({ title, value }: { title: string; value: unknown }) {
   if (value === undefined) return null;
   const text = oneLineJson(value);
+  const cause = withheldCauseIn(value);
   return (
     <div>
       <h3>{title}</h3>
       <Json value={value} />
       {text.includes('{"omitted":') && <small class="muted">An omitted value was too large to keep.</small>}
-      {/\{"withheld":|\[withheld\]/.test(text) && <small class="muted">A withheld value is sensitive.</small>}
+      {cause !== null && <small class="muted">A value is withheld, because {hiddenReason(cause)}.</small>}
     </div>
   );
 }

@@ -1,9 +1,17 @@
 /** The variables of an instance and of its inner scopes, and the dialog that sets one. */
 import { useState } from 'preact/hooks';
+import {
+  canDeclarationShow,
+  hiddenVariablesOf,
+  hidesAnything,
+  HOW_TO_DECLARE,
+  ownUnlistedWords,
+  type HidingScope,
+} from '../../../base/operate/hidden-words.ts';
 import { path } from '../../api/client.ts';
-import { formatJson, hasWithheldPart } from '../../api/json.ts';
+import { formatJson } from '../../api/json.ts';
 import type { NameOf } from '../../api/models.ts';
-import type { InstanceDetail, VariableScope } from '../../api/responses.ts';
+import type { InstanceDetail } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { asError } from '../../api/use-api.ts';
 import { DialogButton } from '../../components/action.tsx';
@@ -22,7 +30,9 @@ export function Variables(props: InInstance) {
   const { instance, nameOf } = props;
   const canEdit = useCan('instances:write') && instance.endedAt === null;
   const scopes = instance.scopes.filter(
-    (scope) => Object.keys(scope.variables ?? {}).length + scope.hiddenVariables.length > 0,
+    (scope) =>
+      Object.keys(scope.variables ?? {}).length + hiddenVariablesOf(scope).length > 0 ||
+      ownUnlistedWords(scope, instance) !== null,
   );
   return (
     <Card
@@ -52,6 +62,7 @@ export function Variables(props: InInstance) {
           ))}
         </div>
       ))}
+      <WaysOut scopes={[instance, ...scopes]} />
     </Card>
   );
 }
@@ -61,33 +72,59 @@ function VariableList({
   scope,
   tokenId,
   ...props
-}: InInstance & { scope: VariableScope; tokenId: number | null | undefined }) {
-  if (scope.variables === null)
-    return <Empty icon="key">The engine cannot read the model, so it shows no variables.</Empty>;
-  const entries = Object.entries(scope.variables);
-  if (entries.length + scope.hiddenVariables.length === 0) return <Empty icon="list">No variables.</Empty>;
+}: InInstance & { scope: HidingScope; tokenId: number | null | undefined }) {
+  const entries = Object.entries(scope.variables ?? {});
+  const hidden = hiddenVariablesOf(scope);
+  const unlisted = ownUnlistedWords(scope, props.instance);
+  if (entries.length + hidden.length === 0)
+    return <Empty icon={unlisted === null ? 'list' : 'key'}>{unlisted ?? 'No variables.'}</Empty>;
+  const reasons = new Map(hidden.map(({ name, reason }) => [name, reason]));
   return (
-    <ul class="items variables">
-      {entries.map(([name, value]) => (
-        <li key={name}>
-          <strong>{name}</strong>
-          <Json value={value} />
-          {tokenId !== undefined && !hasWithheldPart(value) && (
-            <DialogButton label="Edit" title={`Edit ${name}`} look="quiet">
-              {(close) => <Editor {...props} variable={{ name, value }} tokenId={tokenId} onClose={close} />}
-            </DialogButton>
-          )}
-        </li>
-      ))}
-      {scope.hiddenVariables.map((name) => (
-        <li key={name}>
-          <strong>{name}</strong>
-          <div>
-            <Status value="sensitive" />
-          </div>
-        </li>
-      ))}
-    </ul>
+    <>
+      <ul class="items variables">
+        {entries.map(([name, value]) => (
+          <li key={name}>
+            <strong>{name}</strong>
+            <div>
+              <Json value={value} />
+              {reasons.has(name) && (
+                <small class="muted">A part is hidden, because {reasons.get(name)}.</small>
+              )}
+            </div>
+            {/* Saving a value with a placeholder would overwrite its hidden part. */}
+            {tokenId !== undefined && !reasons.has(name) && (
+              <DialogButton label="Edit" title={`Edit ${name}`} look="quiet">
+                {(close) => (
+                  <Editor {...props} variable={{ name, value }} tokenId={tokenId} onClose={close} />
+                )}
+              </DialogButton>
+            )}
+          </li>
+        ))}
+        {hidden
+          .filter(({ isPartial }) => !isPartial)
+          .map(({ name, reason }) => (
+            <li key={name}>
+              <strong>{name}</strong>
+              <div>
+                <Status value="sensitive" /> <small class="muted">Hidden, because {reason}.</small>
+              </div>
+            </li>
+          ))}
+      </ul>
+      {unlisted !== null && <p class="muted">{unlisted}</p>}
+    </>
+  );
+}
+
+function WaysOut({ scopes }: { scopes: readonly HidingScope[] }) {
+  if (!scopes.some(hidesAnything)) return null;
+  const pieces = scopes.some(canDeclarationShow) ? HOW_TO_DECLARE.split('`') : [];
+  return (
+    <p class="muted">
+      A person with the role <code>revealer</code> can reveal what is hidden.{' '}
+      {pieces.map((piece, index) => (index % 2 === 0 ? piece : <code key={piece}>{piece}</code>))}
+    </p>
   );
 }
 

@@ -8,8 +8,8 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { defaultKeyLifetimeMs } from '../../model/connector.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
+import { effectOf } from '../../notations/channels/channel-effect.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
-import { repeatsInDoubt } from '../calls/doubtful-requests.ts';
 import type { Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
 import { changedSettings } from './normal-forms.ts';
@@ -80,7 +80,8 @@ export function repeatChanges(
   const lifetimeMs = old.keyLifetimeMs ?? defaultKeyLifetimeMs(isCall) ?? Infinity;
   return differences([
     old.effect !== 'once' && next.effect === 'once' && '"effect: once" applies only to the new version',
-    repeatsInDoubt(old) &&
+    old.effect !== 'once' &&
+      effectOf(old) === 'guarded' &&
       (next.keyLifetimeMs ?? Infinity) < lifetimeMs &&
       'the shorter key-lifetime applies only to the new version',
   ]);

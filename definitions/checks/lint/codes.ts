@@ -195,9 +195,13 @@ export const lintCodes = {
     'The schema of an XML, CSV or form channel has a reference that gives no types, so the values behind it stay text.',
     'Copy its target into the package, and name it with `$ref`.',
   ),
-  'SUTRA.LINT.DOUBT_REACHES_HANDLER': mistake(
-    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done, or do it again beside the call.',
-    'Remove the handler, so that a person decides. Or give the call undo steps.',
+  'SUTRA.LINT.EFFECT_NOT_DECLARED': mistake(
+    'A timer, a last attempt or a race can leave a call whose channel declares no `effect`, and another call or send can follow. Both may then have their effects.',
+    'Give the channel `effect: idempotent`, `once` or `harmless`. For a pull channel, write it under `task`, or under `defaults.task` for all of them.',
+  ),
+  'SUTRA.LINT.CALLS_RACE': mistake(
+    'Two requests race, in the branches of `any` or beside a timer that does not interrupt, and neither is harmless or has undo steps.',
+    'Give the channel of one `effect: harmless`, or give the calls undo steps. For a fallback, let the timer interrupt the first call.',
   ),
   'SUTRA.LINT.RESPONSE_CANNOT_COME': mistake(
     'Advice: a status of a call’s channel is mapped to `wait`, and the call names no channel for the later response.',
@@ -231,9 +235,13 @@ export const lintCodes = {
     'channels.yaml declares a channel that no model uses. A pull channel with `task` options is assumed to be for jobs, and gets no warning.',
     'Use the channel or remove it.',
   ),
-  'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': mistake(
-    'A setting of a user task, a timer, a task’s priority or the key of a record is computed from a sensitive variable, or a step makes variables from one under names that the model does not tell. Operators are shown such a value.',
-    'Put the step’s result into one variable, which is then hidden. The others cannot be hidden, so compute them from a variable with `sensitive: false`.',
+  'SUTRA.LINT.SECRET_CANNOT_BE_HIDDEN': mistake(
+    'A value that readers always see comes from a secret: a user task’s people, dates, priority or form key, a timer, a record’s key, a task’s priority or key, or a computed name. A new package is refused.',
+    'Use another value. If this one may be seen, take it from a variable with `sensitive: false`, or from a field that `shows` lists.',
+  ),
+  'SUTRA.LINT.ANSWER_HIDDEN': mistake(
+    'Advice: a call sends all variables, and one of them is sensitive. So its result, errors and progress are hidden.',
+    'List what the call needs under `input`.',
   ),
   'SUTRA.LINT.VARIABLE_UNUSED': mistake(
     'A variable is declared, or written by a script or a decision, and nothing reads it.',

@@ -7,6 +7,8 @@ import { transportKindOf } from '../../notations/channels/transports.ts';
 import { AT_MOST } from '../../notations/flows/flow.ts';
 
 export const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
+/** A guarded call without undo steps throws this code, but only to a handler that names it. */
+export const OUTCOME_UNKNOWN = 'SUTRA.CALL.OUTCOME_UNKNOWN';
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 export const EXHAUSTED = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
 
@@ -50,6 +52,8 @@ export function reasonAgainstCode(
       : 'a call without its own q:retry raises an incident instead; give the call a q:retry with attempts';
   }
   if (named.length > 0) return null;
+  if (code === OUTCOME_UNKNOWN)
+    return 'only a call without undo steps throws it, to the nearest such handler, and only if its channel has an effect; give the channel effect: idempotent or once, or remove the handler';
   // A worker may throw these codes too, and a call with `maxAttempts` does so on every transport.
   if (GIVEN_UP.includes(code) && open.length > 0 && !open.some(isPulled)) {
     const isThrown = open.some(
@@ -69,7 +73,7 @@ export function reasonAgainstCode(
       : 'no call that it covers has its own q:timeout; give the call one';
   if (code === AT_MOST)
     return 'no repeat that it covers has both a condition and at-most; give the repeat both';
-  const near = nearestName(code, [TIMEOUT, TERMINAL, AT_MOST]);
+  const near = nearestName(code, [TIMEOUT, OUTCOME_UNKNOWN, TERMINAL, AT_MOST]);
   // Other transports, and registered functions, fail with codes of their own.
   if (!open.every(isPulled)) return null;
   return `the engine does not throw that code there; ${near === null ? 'remove it' : `the nearest is ${quoteText(near)}`}`;

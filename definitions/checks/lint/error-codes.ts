@@ -1,18 +1,20 @@
-/**
- * Compares the codes of the errors that can be thrown with those that handlers name.
- *
- * A worker may throw any code unless its channel declares `errors`. So may a process of another package.
- */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { asAdvice } from '../../advice.ts';
+/**
+ * Compares the codes of the errors that can be thrown with those that handlers name.
+ *
+ * A worker may throw any code unless its channel declares `errors`. So may a process of another package.
+ */
+import { hasOwnUndoSteps } from '../../model/calls/undoable-calls.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { nodesOf } from '../../model/paths.ts';
+import { PackageSteps } from '../calls/package-steps.ts';
 import { errorOfLoop, mayThrowError } from './boundary-hosts.ts';
-import { reasonAgainstCode, TERMINAL, TIMEOUT } from './engine-errors.ts';
+import { OUTCOME_UNKNOWN, reasonAgainstCode, TERMINAL, TIMEOUT } from './engine-errors.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 
 interface Thrown {
@@ -49,12 +51,14 @@ class ErrorFlow {
   readonly findings = new Map<FlowNode, Finding>();
   readonly calledProcesses = new Set<ProcessDefinition>();
   readonly #model: PackageModel;
+  readonly #steps: PackageSteps;
   readonly #leaving = new Map<ProcessDefinition, readonly Thrown[]>();
   /** These processes are being followed, so a call of one is a recursion. */
   readonly #open = new Set<ProcessDefinition>();
 
   constructor(model: PackageModel) {
     this.#model = model;
+    this.#steps = new PackageSteps(model);
   }
 
   /** Returns the errors that nothing in the process catches. */
@@ -115,15 +119,17 @@ class ErrorFlow {
       const message = `${labelOf(event)} never runs, because nothing that it covers throws ${quoteText(code)}; ${remedy}`;
       this.findings.set(event, warning('SUTRA.LINT.ERROR_NEVER_THROWN', event.place, message));
     }
-    if (handlers.some(({ code }) => code === null)) return [];
+    const catchesAll = handlers.some(({ code }) => code === null);
     const named = handlers.flatMap(({ code }) => code ?? []);
     return thrown
+      .filter(({ code }) => !catchesAll || code === OUTCOME_UNKNOWN)
       .filter(({ code }) => code === null || !named.includes(code))
       .map((each) => ({ ...each, passed: [...each.passed, ...named] }));
   }
 
   #ofNode(process: ProcessDefinition, node: FlowNode): readonly Thrown[] {
     const codes = [...this.#codesOf(node), errorOfLoop(node)].filter((code) => code !== undefined);
+    if (this.#mayLackOutcome(process, node)) codes.push(OUTCOME_UNKNOWN);
     const own = codes.map((code) => ({ code, thrower: node, passed: [] }));
     if (node.kind === 'subProcess') return [...own, ...this.#ofScope(process, node.children)];
     if (node.kind !== 'callActivity') return own;
@@ -135,6 +141,12 @@ class ErrorFlow {
     if (callee === undefined || this.#open.has(callee)) return [{ code: null, thrower: node, passed: [] }];
     this.calledProcesses.add(callee);
     return [...own, ...this.leaving(callee)];
+  }
+
+  #mayLackOutcome(process: ProcessDefinition, node: FlowNode): boolean {
+    const request = this.#steps.requestAt({ process, node });
+    if (request?.isCall !== true) return false;
+    return this.#steps.isUndoable(request) ? !hasOwnUndoSteps(process, node) : request.effect === 'guarded';
   }
 
   #codesOf(node: FlowNode): readonly (string | null)[] {

@@ -1,14 +1,14 @@
 /** Reports compensation without effect: a throw event with nothing to undo, and handlers that no event runs. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
-import { isEventSubProcess, isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import {
   canBeInterrupted,
   catchesCompensation,
   undoableCallsOf,
   undoesLateResults,
-} from '../../model/undoable-calls.ts';
+} from '../../model/calls/undoable-calls.ts';
+import { enclosingIdsOf, type CompensationThrow } from '../../model/compensation.ts';
+import { isEventSubProcess, isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import { takesAnyVariables } from '../../model/variables/reads-and-writes.ts';
 import { familyOf } from './called-processes.ts';
 import { Concurrency } from './concurrency.ts';

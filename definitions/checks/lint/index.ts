@@ -9,12 +9,13 @@ import type { Steps } from '../../../base/steps.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
-import { checkDoubtHandlers } from '../calls/doubt-handlers.ts';
 import { checkLaterResponses } from '../calls/later-responses.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
 import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
+import { checkRacingCalls } from '../calls/racing-calls.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
+import { checkUndeclaredEffects } from '../calls/undeclared-effects.ts';
 import { checkAbbreviatedZones } from '../expressions/abbreviated-zones.ts';
 import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
@@ -65,7 +66,13 @@ const provingProcessChecks: readonly ProcessCheck[] = [
   checkTransientVariables,
 ];
 
-const provingPackageChecks: readonly LintCheck[] = [checkHiddenWaits, checkAliases, checkLostUndoSteps];
+const provingPackageChecks: readonly LintCheck[] = [
+  checkHiddenWaits,
+  checkAliases,
+  checkLostUndoSteps,
+  checkUndeclaredEffects,
+  checkRacingCalls,
+];
 
 const processChecks: readonly ProcessCheck[] = [
   ...provingProcessChecks,
@@ -100,7 +107,6 @@ const packageChecks: readonly LintCheck[] = [
   checkErrorCodes,
   checkLaterResponses,
   checkMissingInputs,
-  checkDoubtHandlers,
   checkSplitFlows,
   checkSchemaReferences,
 ];

@@ -6,8 +6,9 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { FlowNode, ProcessDefinition, VariableDeclaration } from '../../model/model.ts';
+import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { namesReadIn, namesWrittenBy, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import type { VariableDeclaration } from '../../model/variables/variable-declaration.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 
 export const checkUnusedVariables: ProcessCheck = (process) => {

@@ -2,8 +2,7 @@
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { anyType, listOf, simple, type StaticType } from '../../feel/check/static-type.ts';
 import type { UserTask } from '../../model/model.ts';
-import type { Form, Forms } from '../../model/user-task.ts';
-import { findForm } from '../../notations/forms/read-forms.ts';
+import { findForm, type Form, type Forms } from '../../model/user-task.ts';
 import { typeOfSchema } from '../expressions/schema-types.ts';
 import { declared, emptyContext, withField, type Field } from './known.ts';
 

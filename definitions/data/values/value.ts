@@ -70,3 +70,11 @@ export function mergeContext(base: Context, patch: Context): Context {
 
 /** Values nest at most this deep; readers and results stay far below, so only a bug or a loop gets here. */
 export const MAX_VALUE_DEPTH = 1_000;
+
+/** Collects the keys that have a value, at any depth. */
+export function keysIn(value: Value, keys = new Set<string>()): ReadonlySet<string> {
+  if (Array.isArray(value)) for (const item of value as readonly Value[]) keysIn(item, keys);
+  else if (isContext(value))
+    for (const [key, inner] of Object.entries(value)) if (inner !== null) keysIn(inner, keys.add(key));
+  return keys;
+}

@@ -6,7 +6,7 @@
  * V3 Nested calls add up their estimated stack use (their height), so that no recursion overflows the stack.
  * V4 Code that evaluates another source text sets `text` and restores it afterwards, so a position always refers to `text`.
  */
-import type { Expression, Span } from '../ast.ts';
+import type { Span } from '../ast.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import { Failures, type PlacedText } from '../failures.ts';
@@ -14,9 +14,6 @@ import type { FeelValue, Run, WarningCode } from '../runtime.ts';
 
 /** Gives the value of a variable, or undefined when there is none of that name. */
 export type ValueLookup = (name: string) => FeelValue | undefined;
-
-/** Receives the result of each call of a built-in function. With `isChoice`, the node is a filter, or the branch that an `if` has taken. */
-export type CallObserver = (call: Expression, result: FeelValue, isChoice?: boolean) => void;
 
 /** Explains why a value is null, and points at the part of the expression that caused it. */
 export interface Warning extends Span {
@@ -43,7 +40,6 @@ export class Evaluation implements Run {
   place: Span = nowhere;
   /** The source text that `place` refers to, or null if the evaluation has only one text. */
   text: PlacedText | null = null;
-  onCall: CallObserver | undefined = undefined;
   readonly failures: Failures;
   readonly #onWarning: (warning: Warning, text: PlacedText | null) => void;
   #height = 0;

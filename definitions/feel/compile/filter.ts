@@ -64,7 +64,7 @@ export function compileFilter(node: Filter, scope: Scope): Code {
   program.filterDepth += 1;
   const test = inner.compile(condition);
   program.filterDepth -= 1;
-  const select = filtering({
+  return filtering({
     ...places,
     source: code,
     sourcePlace: source,
@@ -75,11 +75,6 @@ export function compileFilter(node: Filter, scope: Scope): Code {
     isIndex: condition.kind === 'arithmetic' || condition.kind === 'negation',
     ...(program.filterDepth < MAX_NAMED_DEPTH && { names: new FilterNames(condition, scope) }),
   });
-  return (frame) => {
-    const result = select(frame);
-    frame.run.onCall?.(node, result, true);
-    return result;
-  };
 }
 
 export function filtering(parts: FilterParts): Code {

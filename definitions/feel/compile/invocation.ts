@@ -79,7 +79,6 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
     const result = callArranged(node, called, places, given, frame);
     if (result === null && before === null && !isNullTest) blameNullArgument(node, accepts, given, frame);
     if (result === null && isJunction) frame.run.noteFailure(node, 'one of its items is null', node);
-    frame.run.onCall?.(node, result);
     return result;
   };
   const [first, second] = values;

@@ -60,8 +60,6 @@ export function compileIf(node: If, scope: Scope): Code {
       frame.run.noteFailure(node, message, value === null ? condition : null);
       warn(frame, condition, 'CONDITION', `${message}, which counts as false`);
     }
-    const result = value === true ? consequent(frame) : alternative(frame);
-    frame.run.onCall?.(value === true ? node.consequent : node.alternative, result, true);
-    return result;
+    return value === true ? consequent(frame) : alternative(frame);
   };
 }

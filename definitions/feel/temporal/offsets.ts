@@ -7,7 +7,7 @@ import { pointOf } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';
 
 /** These are the flags of `zonesIn`. A time of day has no date, so the offset of its zone is unknown. */
-export const ZONED_DATE_TIME = 1;
+const ZONED_DATE_TIME = 1;
 export const ZONED_TIME = 2;
 
 /** Matches the name of a zone, and an offset with seconds. */

@@ -1,6 +1,6 @@
 /**
- * `readsAndWrites` is the one description of what a node does with variables. Lint, the generated types and the search
- * for sensitive names all build on it, so a new way to set a variable is added once.
+ * `readsAndWrites` is the one description of what a node does with variables. Lint, the generated types and the traces
+ * of secrets all build on it, so a new way to set a variable is added once.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';

@@ -5,7 +5,7 @@
  *    for nothing, so the answer follows the order in which a flow is read.
  * V2 Any other name that a node inside writes is the run's own.
  * V3 The model does not name all variables: a caller or a person may give any. A name that is read after such a write, and
- *    before any other, is taken to come from there.
+ *    before any other, is taken to come from there, unless it is declared `perRun`.
  * V4 For a name that is neither outer nor own, the core decides: it is outer if it exists outside when it is written.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -200,15 +200,20 @@ class ScopeSearch {
       getOrAdd(this.#users, name, () => new Set<Scope>()).add(scope);
       const loopId = facts.loopThatEnded(name);
       if (access.kind !== 'write' && loopId !== undefined) this.#lateReads.push({ node, access, loopId });
-      else if (access.kind !== 'write' && access.isDoubtful !== true) noteRead(name, facts, scope);
+      else if (access.kind !== 'write' && access.isDoubtful !== true && !this.#isPerRun(name))
+        noteRead(name, facts, scope);
       if (access.kind === 'read') continue;
       noteWrite(name, facts, scope);
       this.#written.add(name);
     }
   }
+
+  #isPerRun(name: string): boolean {
+    return this.#process.variables.get(name)?.isPerRun === true;
+  }
 }
 
-function hasRunsAtOnce(loop: MultiInstanceLoop | { readonly kind: 'standard' } | null): boolean {
+export function hasRunsAtOnce(loop: MultiInstanceLoop | { readonly kind: 'standard' } | null): boolean {
   return loop?.kind === 'multiInstance' && !loop.isSequential && loop.maxActiveRuns !== 1;
 }
 

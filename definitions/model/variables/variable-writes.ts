@@ -38,7 +38,9 @@ export type Origin =
   /** A worker may send variables along with a BPMN error. */
   | { readonly kind: 'error-report' }
   /** The engine or a caller of the API gives the value, and the model tells at most its kind. */
-  | { readonly kind: 'string' | 'number' | 'unknown' };
+  | { readonly kind: 'number' | 'unknown' }
+  /** `caught` names the part of a caught error or escalation that the text is. */
+  | { readonly kind: 'string'; readonly caught?: 'code' | 'message' };
 
 export interface Write {
   /** The stages follow each other in this order. A loop repeats all but `collect`. */
@@ -111,19 +113,19 @@ function writesOfMessage(source: SourceDefinition): readonly Write[] {
 }
 
 function writesOfTrigger(trigger: CatchDefinition): readonly Write[] {
-  const text = (variable: string | null): Write[] =>
-    variable === null ? [] : [write(variable, { kind: 'string' })];
+  const text = (variable: string | null, caught: 'code' | 'message'): Write[] =>
+    variable === null ? [] : [write(variable, { kind: 'string', caught })];
   switch (trigger.kind) {
     case 'signal':
       return [write(trigger.variable, { kind: 'signal', name: trigger.name })];
     case 'error':
       return [
         write(null, { kind: 'error-report' }),
-        ...text(trigger.codeVariable),
-        ...text(trigger.messageVariable),
+        ...text(trigger.codeVariable, 'code'),
+        ...text(trigger.messageVariable, 'message'),
       ];
     case 'escalation':
-      return text(trigger.codeVariable);
+      return text(trigger.codeVariable, 'code');
     default:
       return [];
   }

@@ -1,5 +1,5 @@
 /** Adds the parts of a process that no element states: the correlation key of its waits, and undeclared variables. */
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import type { XmlElement } from '../../data/xml/document.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { MESSAGE_VARIABLES, type MessageVariable } from '../../model/messaging.ts';
@@ -12,7 +12,8 @@ import {
 } from '../../model/model.ts';
 import { expressionsOf, namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
 import type { GraphDraft } from './graph.ts';
-import { qChild, type ReadContext } from './read/context.ts';
+import type { ReadContext } from './read/context.ts';
+import { declaredNamesOf } from './read/variables.ts';
 
 /** An alias that gives null stands for the value that the instance has registered under its name. */
 const REGISTERED = compileExpression('null');
@@ -24,9 +25,7 @@ export function withImplied(
   process: ProcessDefinition,
 ): ProcessDefinition {
   const alias = startAliasOf(process);
-  const declared = new Set(
-    qChild(element, 'variables')?.children.map((variable) => attributeOf(variable, 'name')),
-  );
+  const declared = declaredNamesOf(element);
   const [nodes, variables] = [new Map(process.nodes), new Map(process.variables)];
   for (const node of process.nodes.values()) {
     if (node.kind === 'subProcess') {

@@ -12,6 +12,8 @@ export type QAttributeKind =
   | 'text'
   /** The name of a process variable. */
   | 'variable'
+  /** Names of fields or dotted paths, with spaces between them. */
+  | 'fields'
   /** The name of a channel. */
   | 'channel'
   | 'header-name'
@@ -333,6 +335,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       type: optional('text'),
       transient: optional('boolean'),
       sensitive: optional('boolean'),
+      shows: optional('fields'),
       subjectKey: optional('boolean'),
       shared: optional('boolean'),
       perRun: optional('boolean'),

@@ -23,6 +23,11 @@ export function isCamundaName(name: string): boolean {
   return name.length <= MAX_NAME_LENGTH && name.trim() === name && /^[^`.@\p{C}]+$/u.test(name);
 }
 
+/** A field's name comes from another system, so it need not be one of FEEL. There are no wildcards or indexes. */
+export function isFieldPath(path: string): boolean {
+  return path.length <= MAX_NAME_LENGTH && path.split('.').every((key) => /^[\p{L}\p{N}_$@#:-]+$/u.test(key));
+}
+
 /** Says why a channel's name is invalid, or returns null if it is valid. */
 export function channelNameProblem(name: string): string | null {
   if (name.length > MAX_NAME_LENGTH) {
@@ -37,6 +42,10 @@ const CHECKS: Readonly<Record<QAttributeKind, Check>> = {
   text: textProblem,
   variable: (value) =>
     isVariableName(value) ? null : 'is no variable name: letters, digits and _, at most 255, no digit first',
+  fields: (value) =>
+    value.trim().split(/\s+/).every(isFieldPath)
+      ? null
+      : 'is no list of fields: write it as id charge.status',
   channel: channelNameProblem,
   'header-name': (value) =>
     value.length <= MAX_NAME_LENGTH && HEADER_NAME.test(value) ? null : 'is no header name',

@@ -100,6 +100,12 @@ const startFrom = either(
   }),
 );
 
+const notSensitive = checked(withSchema(flag, { const: false }), (isSensitive) =>
+  isSensitive
+    ? 'sensitive can only be false on a channel; to hide a value, declare its name sensitive under variables'
+    : null,
+);
+
 const channelName = checked(text, nameProblem, 'SUTRA.CHANNELS.NAME_INVALID');
 const direction = choice(['inbound', 'outbound', 'both']);
 const ackMode = choice(['on-persist', 'on-complete']);
@@ -165,6 +171,11 @@ export const channelFields = {
   'idempotency-key-header': optional(keyHeader, 'Another header for that key, in both directions.'),
   broadcast: only(anyReceiver, flag, 'Whether one message may start several processes.'),
   'payload-cap-bytes': optional(payloadCap, 'A lower limit than `sutra.codec.max-payload-bytes`.'),
+  sensitive: only(
+    { transports: TRANSPORTS, role: 'sending' },
+    notSensitive,
+    'With `false`, errors, progress and published values are shown even if the request held a secret.',
+  ),
   task: only({ transports: ['pull'] }, task, 'the task options.'),
   buffer: only(receiver, buffer, 'how long to keep a message that comes early.'),
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
@@ -179,6 +190,11 @@ export const channelFields = {
     integer(1, MAX_CONCURRENT_REQUESTS),
     'how many messages a replica sends at once. Default: 16.',
   ),
+  effect: only(
+    { transports: receiver.transports, role: 'sending' },
+    choice(['once', 'idempotent', 'harmless']),
+    'with `idempotent` or `once`, a flow never takes an unknown outcome for a failure. With `once`, which only `http` can keep, only a person repeats a request that may have had its effect. With `harmless`, the outcome does not matter.',
+  ),
   auth: only(networked, named('auth', auth), 'the credentials that the engine demands or presents.'),
   tls: only(networked, tls, "the certificates of the engine's connections."),
 
@@ -192,11 +208,6 @@ export const channelFields = {
     httpClient,
     serviceName('service'),
     'the service whose options and limits the channel shares.',
-  ),
-  effect: only(
-    httpClient,
-    choice(['once']),
-    'with `once`, only a person repeats a request that may have had its effect.',
   ),
   'key-lifetime': only(
     httpClient,
@@ -253,7 +264,11 @@ const HTTP_RETRY_PLACE = 'beside the call, or under the entry of services that t
 /** The general advice for these keys would lead to `task`, which an HTTP channel cannot have. */
 export const HTTP_HINTS = { retry: `it belongs ${HTTP_RETRY_PLACE}` };
 
-function hintOf(key: string, kind: TransportKind): string {
+function hintOf(entry: YamlMapping, key: string, kind: TransportKind): string {
+  const effect = (key === 'task' ? entry.get(key)?.mapping() : entry)?.get('effect')?.written?.text;
+  if (key === 'effect' && effect !== undefined)
+    return `, so write it under task, as in task: { effect: ${effect} }`;
+  if (key === 'task' && effect !== undefined) return `, so write effect: ${effect} beside transport`;
   if (['service', 'effect'].includes(key) && kind.hasWorkers) return ', so write it under task';
   return key === 'task' && kind.bindForm === 'address'
     ? `, so write service beside bind, and retry ${HTTP_RETRY_PLACE}`
@@ -268,9 +283,12 @@ export function refuseMisplacedKeys(entry: YamlMapping, kind: TransportKind, bou
       const owners = transports.join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
-      entry.refuse(key, `is for ${whom}; this one is ${kind.name}${hintOf(key, kind)}`);
+      entry.refuse(key, `is for ${whom}; this one is ${kind.name}${hintOf(entry, key, kind)}`);
     } else if (role === 'sending' && bound === 'inbound') {
-      entry.refuse(key, 'is for channels that send to a URL; this one is inbound');
+      entry.refuse(
+        key,
+        `is for channels that send${key === 'effect' || key === 'sensitive' ? '' : ' to a URL'}; this one is inbound`,
+      );
     } else if (role === 'receiving' && bound === 'outbound') {
       entry.refuse(key, 'is for channels that take messages in; this one is outbound');
     } else if (role === 'consuming' && bound === 'outbound' && kind.broker !== undefined) {

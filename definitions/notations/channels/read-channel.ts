@@ -40,19 +40,18 @@ export function readChannel(
     task: values.task,
     place: entry.place(),
     ...formats,
-    ...withoutNulls({
-      keyHeader: values['idempotency-key-header'],
-      connector: readConnector(entry, bind),
-      handshake: values.handshake,
-      query: values.query,
-      bufferMs: values.buffer,
-      maxConcurrentRequests: values['max-concurrent-requests'],
-    }),
+    ...readOptions(entry, bind),
   };
   if (transport === null) return null;
   warnOfIdleKeys(entry, transport, channel);
   refuseMisplacedKeys(entry, transport, direction);
   if (transport.bindForm === 'address') checkWebhook(entry, channel);
+  else if (values.effect === 'once' && !transport.hasWorkers && direction !== 'inbound')
+    entry.errorAt(
+      'effect',
+      NOT_APPLICABLE,
+      `effect: once is for http and pull channels, because a ${transport.name} channel may deliver a message twice; let the receiver ignore a repeated key, and write effect: idempotent`,
+    );
   const { broker, computedTarget } = readBroker(entry, transport.broker, channel, identity);
   const kafka = transport.broker?.isPartitioned && readKafka(entry, channel);
   const client = transport.bindForm === 'address' && readHttpClient(entry, channel);
@@ -65,6 +64,21 @@ export function readChannel(
     ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats) } }),
     ...(computedTarget && { computedTarget }),
   };
+}
+
+/** A channel has these members only if their keys are written. */
+function readOptions(entry: ChannelEntry, bind: string): Partial<Unnamed> {
+  const { values } = entry;
+  return withoutNulls({
+    keyHeader: values['idempotency-key-header'],
+    connector: readConnector(entry, bind),
+    handshake: values.handshake,
+    query: values.query,
+    bufferMs: values.buffer,
+    effect: values.effect,
+    maxConcurrentRequests: values['max-concurrent-requests'],
+    isOpen: values.sensitive === false ? (true as const) : null,
+  });
 }
 
 function readBind(
@@ -104,7 +118,7 @@ function readConnector(
 function readHttpClient(
   entry: ChannelEntry,
   { bind, direction, auth, connector }: Unnamed,
-): Pick<Unnamed, 'timeoutMs' | 'tls' | 'service' | 'effect' | 'keyLifetimeMs'> {
+): Pick<Unnamed, 'timeoutMs' | 'tls' | 'service' | 'keyLifetimeMs'> {
   const { timeout: timeoutMs, tls, service, effect, 'key-lifetime': keyLifetimeMs } = entry.values;
   if (direction === 'inbound') {
     const reason = 'is for channels that send to a URL; this one is inbound';
@@ -118,13 +132,13 @@ function readHttpClient(
       NOT_APPLICABLE,
       'any-host would sign in with this certificate at whatever host the data names',
     );
-  if (effect !== null && keyLifetimeMs !== null)
+  if (effect === 'once' && keyLifetimeMs !== null)
     entry.errorAt(
       'key-lifetime',
       NOT_APPLICABLE,
       'key-lifetime limits the repetition of a request in doubt, which effect: once forbids; remove one of them',
     );
-  return withoutNulls({ timeoutMs, tls, service, effect, keyLifetimeMs });
+  return withoutNulls({ timeoutMs, tls, service, keyLifetimeMs });
 }
 
 function checkWebhook(entry: ChannelEntry, { direction, auth, codec, handshake, query }: Unnamed): void {

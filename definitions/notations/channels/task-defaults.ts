@@ -55,8 +55,11 @@ export class TaskDefaults {
   /** A job on a channel that no package declares has `lost-lock: spends`, and none of the other defaults. `effect: once` is listed with its value. */
   keysThatJobsLack(): readonly string[] {
     const options = this.#options;
-    const lacking = options.get('lost-lock')?.scalar === 'spends' ? options.without('lost-lock') : options;
-    const isOnce = options.get('effect')?.scalar === 'once';
+    const effect = options.get('effect')?.scalar;
+    // `harmless` matters only to flows.
+    const ofJobs = effect === 'harmless' ? options.without('effect') : options;
+    const lacking = options.get('lost-lock')?.scalar === 'spends' ? ofJobs.without('lost-lock') : ofJobs;
+    const isOnce = effect === 'once';
     return lacking.entries.map(({ key }) => (key.text === 'effect' && isOnce ? 'effect: once' : key.text));
   }
 

@@ -100,7 +100,10 @@ const retryTimeout = duration({ mayBeZero: true, ceiling: 'maxRetryTimeoutMs' })
 const contractFields = {
   retry: optional(retry, 'The attempts, and the delays between them.'),
   timeout: optional(duration(), 'The longest that one attempt may take.'),
-  effect: optional(choice(TASK_EFFECTS), 'Work may be repeated unless this is `once`. Default: `unknown`.'),
+  effect: optional(
+    choice([...TASK_EFFECTS, 'harmless']),
+    'With `idempotent` or `once`, a flow never takes an unknown outcome for a failure, and `once` is never repeated. With `harmless`, the outcome does not matter. Default: `unknown`.',
+  ),
   input: optional(inputSchema, "The schema of the task's body, as `urn:<folder under schemas/>`."),
   'lost-lock': optional(
     choice(['free', 'spends']),
@@ -172,6 +175,7 @@ export function readTask(options: YamlMapping, context: ChannelContext): TaskPol
       errors: values.errors,
       release: values.release,
       credentials: values.credentials,
+      isHarmless: values.effect === 'harmless' ? (true as const) : null,
       contract: hasContract(entry) ? contractOf(entry, context) : null,
     }),
   };
@@ -196,7 +200,8 @@ function keyLimitOf(entry: TaskEntry): KeyLimit | null {
   return { maxConcurrent, perMinute };
 }
 
-function hasContract({ entries }: YamlMapping): boolean {
+function hasContract(entry: TaskEntry): boolean {
+  const { entries } = entry.values.effect === 'harmless' ? entry.without('effect') : entry;
   return entries.some(({ key }) => Object.hasOwn(contractFields, key.text));
 }
 
@@ -213,7 +218,7 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
   checkAttempts(entry.get('backoff'), attempts, `backoff of task has ${attempts} attempts`, context);
   return {
     terms: {
-      effect: values.effect,
+      effect: values.effect === 'harmless' ? null : values.effect,
       timeoutMs: values.timeout,
       lostLock: values['lost-lock'] ?? DEFAULT_TERMS.lostLock,
       badResult: values['bad-result'] ?? DEFAULT_TERMS.badResult,

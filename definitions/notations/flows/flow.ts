@@ -42,6 +42,8 @@ export type Steps = readonly Step[];
 export interface FlowVariable extends VariableFlags {
   readonly name: Written;
   readonly type: Written | null;
+  /** The fields that readers see of a hidden value, with spaces between them. */
+  readonly shows?: Written;
 }
 
 /** `inputs: { note: { type: string, optional: true } }`. BPMN: `q:input`. */

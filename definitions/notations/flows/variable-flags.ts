@@ -32,7 +32,7 @@ export const variableFlags = [
     key: 'per-run',
     attribute: 'perRun',
     about:
-      'Whether each iteration of a `for-each` has its own value. Iterations otherwise share a declared variable, so use this to make one of theirs `sensitive`.',
+      'Whether each iteration of a `for-each` has its own value. Iterations otherwise share a declared variable.',
   },
 ] as const;
 

@@ -71,13 +71,6 @@ export function readForm({ path, content }: PackageFile): Form | string {
   );
 }
 
-/** A key is a form's id, or Camunda 7's `camunda-forms:deployment:<file>`. Returns null for a form of another application. */
-export function findForm(forms: Forms, key: string): Form | null {
-  const fileName = /^camunda-forms:(?:deployment|app):(?:.*\/)?(.+)$/.exec(key)?.[1];
-  if (fileName === undefined) return forms.get(key) ?? null;
-  return [...forms.values()].find(({ path }) => path?.endsWith(`/${fileName}`) === true) ?? null;
-}
-
 /** Without its form a task could not take its values, so a wrong id is an error. */
 function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): readonly Finding[] {
   return [...processes].flatMap(({ nodes, marks }) =>

@@ -9,12 +9,7 @@ import { FormatError } from '../../data/formats/format-error.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import {
-  ALL_VARIABLES,
-  ANY_PART,
-  UNKNOWN_PATH,
-  UNNAMED_FIELD,
-} from '../../model/variables/template-names.ts';
+import { ALL_VARIABLES, ANY_PART } from '../../model/variables/template-names.ts';
 import { ESCAPED_AS, scalarText, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
@@ -31,16 +26,12 @@ import {
 import { fillerOf, HOLE, type Filler, type ValuePlace } from './places.ts';
 import {
   atTag,
-  branchingOf,
   failureAt,
-  lookupOf,
   Reads,
   TemplateSyntaxError,
   templateOf,
-  treeOf,
   type Rendering,
   type Tag,
-  type TextOrPath,
 } from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
@@ -122,10 +113,6 @@ class Compiler {
   readonly #file: string;
   readonly #options: HandlebarsOptions;
   readonly #paths = new Map<Read, readonly string[]>();
-  /** The paths and texts that the template has read so far, from which a helper takes those of its arguments. */
-  readonly #arguments: TextOrPath[] = [];
-  /** The texts and paths that it may have written so far, from which a block takes those of its branches. */
-  readonly #written: TextOrPath[] = [];
   #isQuoted = false;
   #depth = 0;
 
@@ -153,7 +140,6 @@ class Compiler {
     const { value } = node;
     this.outline += value;
     this.texts.push(value);
-    this.#written.push(value);
     const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
     if (unescaped.split('"').length % 2 === 0) this.#isQuoted = !this.#isQuoted;
     return (rendering) => rendering.write(value);
@@ -162,9 +148,7 @@ class Compiler {
   #mustache(node: Mustache, scope: Scope): Write {
     const tag = { name: quoteText(nameOf(node.path)), place: this.#placeOf(node) };
     const isCall = node.params.length > 0 || node.hash !== undefined;
-    const first = this.#arguments.length;
     const read = isCall ? this.#call(node, scope) : this.#expression(node.path, scope);
-    for (const each of [...this.#pathsSince(first), ...literalsIn(node)]) this.#written.push(each);
     const path = this.#paths.get(read);
     if (path !== undefined && this.#depth === 1) this.reads.fields.push({ path, isConditional: false });
     const print = this.#printer(
@@ -216,9 +200,7 @@ class Compiler {
     const [argument, more] = node.params;
     if (argument === undefined || more !== undefined || node.hash !== undefined)
       throw this.#problem(node, `#${name} takes one value`);
-    const [firstRead, firstWritten] = [this.#arguments.length, this.#written.length];
     const [given, place] = [this.#expression(argument, scope), this.#placeOf(node)];
-    const condition = this.#arguments.slice(firstRead);
     const read: Read = (rendering, frame) => atTag(`#${name}`, place, () => given(rendering, frame));
     const isCondition = name === 'if' || name === 'unless';
     const params = node.program?.blockParams ?? [];
@@ -227,18 +209,10 @@ class Compiler {
       node.program,
       isCondition ? scope : { outer: scope, params, hasSelf: name !== 'let', path: this.#paths.get(given) },
     );
-    const [isQuotedAfter, inBody] = [this.#isQuoted, this.#written.slice(firstWritten)];
+    const isQuotedAfter = this.#isQuoted;
     this.#isQuoted = wasQuoted;
     const otherwise = this.program(node.inverse, scope);
     this.#isQuoted = isQuotedAfter;
-    const inside = this.#pathsSince(firstRead + condition.length);
-    // A block that uses its value asks only whether there is one.
-    const tested = this.#paths.get(given);
-    const usesValue = inside.some((path) => tested?.every((key, at) => key === path[at]) === true);
-    if (name !== 'let' && !usesValue)
-      this.reads.choices.push(
-        branchingOf(condition, inBody, this.#written.slice(firstWritten + inBody.length)),
-      );
     if (name === 'each') return eachOf(read, body, otherwise);
     return (rendering, outer) => {
       const self = read(rendering, outer);
@@ -254,7 +228,7 @@ class Compiler {
       throw this.#problem(node, 'only names, literals and helpers can be used');
     const value = 'value' in node ? (node.value ?? null) : null;
     const constant = typeof value === 'number' ? readNumberLiteral(String(value)) : value;
-    if (typeof constant === 'string') this.#mention(constant);
+    if (typeof constant === 'string') this.reads.mentions.add(constant);
     return () => constant;
   }
 
@@ -265,37 +239,14 @@ class Compiler {
       const count = arity[1] === Infinity ? `${arity[0]} or more` : [...new Set(arity)].join(' or ');
       throw this.#problem(node, `${nameOf(node.path)} takes ${count} values, without names`);
     }
-    const [name, first] = [nameOf(node.path), this.#arguments.length];
-    if (isOpaque === true) this.#mention(ANY_PART);
-    if (name === 'lookup') this.#mention(UNNAMED_FIELD);
-    // These cut a text as the FEEL functions with their names do.
-    if (name === 'substring' || name === 'replace') this.#mention(name);
-    let last = first;
-    const reads = node.params.map((each) => {
-      last = this.#arguments.length;
-      return this.#expression(each, scope);
-    });
-    const tree = treeOf(this.#arguments.slice(first));
-    const choice = name === 'lookup' && lookupOf(this.#pathsSince(first, last), this.#arguments.slice(last));
-    if (choice) this.reads.choices.push(choice);
+    if (isOpaque === true) this.reads.mentions.add(ANY_PART);
+    const reads = node.params.map((each) => this.#expression(each, scope));
     return (rendering, frame) => {
       const args = reads.map((read) => read(rendering, frame));
       for (const each of args)
         rendering.meter.spendCharacters(typeof each === 'string' ? each.length + 16 : 16);
-      const result = call(args, rendering.meter);
-      rendering.onCall?.(tree, result);
-      if (choice) rendering.onCall?.(choice, result, true);
-      return result;
+      return call(args, rendering.meter);
     };
-  }
-
-  #pathsSince(first: number, end?: number): readonly (readonly string[])[] {
-    return this.#arguments.slice(first, end).filter((each) => typeof each !== 'string');
-  }
-
-  #mention(...texts: readonly string[]): void {
-    for (const text of texts) this.reads.mentions.add(text);
-    this.#arguments.push(...texts);
   }
 
   #helper(node: Call): Helper {
@@ -320,13 +271,13 @@ class Compiler {
     const named = isPlain ? scopes.findIndex(({ params }) => params.includes(head)) : -1;
     if (named >= 0) {
       const index = scopes[named]?.params.indexOf(head) ?? 0;
-      if (tail.length === 0) this.#mention(ANY_PART, UNNAMED_FIELD);
+      if (tail.length === 0) this.reads.mentions.add(ANY_PART);
       const base = index === 0 ? scopes[named]?.path : undefined;
       return this.#field((_, frame) => outerOf(frame, named)?.params[index] ?? null, base, tail);
     }
     const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
     if (steps === undefined) return this.#variable(parts);
-    if (parts.length === 0) this.#mention(ANY_PART, UNNAMED_FIELD);
+    if (parts.length === 0) this.reads.mentions.add(ANY_PART);
     return this.#field((_, frame) => outerOf(frame, steps)?.self ?? null, scopes[steps]?.path, parts);
   }
 
@@ -340,10 +291,8 @@ class Compiler {
   /** Reads a field of the value that `from` gives, and records that. @param base the path of that value, if it is known */
   #field(from: Read, base: readonly string[] | undefined, parts: readonly string[]): Read {
     const read = readPath(from, parts);
-    const isKnown = base !== undefined && base.length + parts.length <= MAX_TEMPLATE_DEPTH;
-    const path = isKnown ? [...base, ...parts.filter((part) => !LIST_PART.test(part))] : UNKNOWN_PATH;
-    this.#arguments.push(path);
-    if (!isKnown) return read;
+    if (base === undefined || base.length + parts.length > MAX_TEMPLATE_DEPTH) return read;
+    const path = [...base, ...parts.filter((part) => !LIST_PART.test(part))];
     // An object may have such a key too, so a shortened path is only a guess.
     if (path.length === base.length + parts.length) this.#paths.set(read, path);
     this.reads.fields.push({ path, isConditional: true });
@@ -372,14 +321,6 @@ function printRaw(rendering: Rendering, value: Value): void {
   const text = scalarText(value);
   if (text.includes(HOLE)) throw new FormatError('it has a NUL character');
   rendering.write(text);
-}
-
-/** Returns the strings that a tag may write, as `{{coalesce plan "basic"}}` does. */
-function literalsIn({ path, params }: Call): readonly string[] {
-  return [path, ...params].flatMap((node) => {
-    if (node.type === 'SubExpression') return literalsIn(node);
-    return node.type === 'StringLiteral' ? [String(node.value)] : [];
-  });
 }
 
 function nameOf(node: Expression): string {

@@ -1,6 +1,6 @@
 /**
  * A template is an expression that yields a string. So, like FEEL, it is charged to the turn's budget, and both lint and the
- * search for sensitive names see the variables that it reads.
+ * marks of secrets see the variables that it reads.
  */
 import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -8,7 +8,6 @@ import { FormatError } from '../../data/formats/format-error.ts';
 import type { Value } from '../../data/values/value.ts';
 import {
   FeelEvaluationError,
-  type CallObserver,
   type CompiledExpression,
   type TemplateRead,
   type VariableLookup,
@@ -16,7 +15,7 @@ import {
 import type { Expression } from '../../feel/ast.ts';
 import { Meter } from '../../feel/budget.ts';
 import { uuid } from '../../feel/camunda/random-functions.ts';
-import { ALL_VARIABLES, ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
+import { ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
 
 /** A template that cannot be compiled. */
 export class TemplateSyntaxError extends Error {
@@ -37,17 +36,15 @@ export interface Tag {
 /** Holds the output and the state of a template while it is rendered once. */
 export class Rendering {
   readonly meter: Meter;
-  readonly onCall: CallObserver | undefined;
   readonly #lookup: VariableLookup;
   readonly #known = new Map<string, Value>();
   text = '';
   /** The values for the placeholders in `text`, in order. */
   readonly holes: { readonly value: Value; readonly tag: Tag }[] = [];
 
-  constructor(lookup: VariableLookup, meter: Meter, onCall?: CallObserver) {
+  constructor(lookup: VariableLookup, meter: Meter) {
     this.#lookup = lookup;
     this.meter = meter;
-    this.onCall = onCall;
   }
 
   variable(name: string): Value {
@@ -87,8 +84,6 @@ export class Reads {
   /** All names that the template mentions, including those of properties. */
   readonly mentions = new Set<string>();
   readonly fields: TemplateRead[] = [];
-  readonly joinedPaths: (readonly string[])[] = [];
-  readonly choices: Expression[] = [];
 
   variable(name: string): void {
     this.variables.add(name);
@@ -99,35 +94,9 @@ export class Reads {
 
 const NO_SPAN = { from: 0, to: 0 };
 
-/** A text, or the path of a field. */
-export type TextOrPath = string | readonly string[];
-
-/** Leaves out what both branches write in the same place, which tells nothing of the condition. */
-export function branchingOf(
-  condition: readonly TextOrPath[],
-  one: readonly TextOrPath[],
-  other: readonly TextOrPath[],
-): Expression {
-  const only = (own: readonly TextOrPath[], rest: readonly TextOrPath[]): Expression =>
-    treeOf(own.filter((each, at) => JSON.stringify(each) !== JSON.stringify(rest[at])));
-  const [consequent, alternative] = [only(one, other), only(other, one)];
-  return { kind: 'if', condition: treeOf(condition), consequent, alternative, ...NO_SPAN };
-}
-
-export function lookupOf(table: readonly TextOrPath[], key: readonly TextOrPath[]): Expression {
-  return { kind: 'filter', source: treeOf(table), condition: treeOf(key), ...NO_SPAN };
-}
-
-/** Builds a FEEL tree that reads the paths and mentions the texts, because the search for secrets understands only those. */
-export function treeOf(reads: readonly TextOrPath[]): Expression {
-  const items = reads.map((read): Expression => {
-    if (typeof read === 'string') return { kind: 'string', value: read, ...NO_SPAN };
-    const [variable = ALL_VARIABLES, ...keys] = read;
-    return keys.reduce<Expression>(
-      (source, name) => ({ kind: 'path', source, property: { name, ...NO_SPAN }, ...NO_SPAN }),
-      { kind: 'name', name: variable, ...NO_SPAN },
-    );
-  });
+/** Builds a FEEL tree that mentions the words, because `mentionsOf` reads only trees. */
+function treeOf(words: readonly string[]): Expression {
+  const items = words.map((value): Expression => ({ kind: 'string', value, ...NO_SPAN }));
   return { kind: 'list', items, ...NO_SPAN };
 }
 
@@ -145,10 +114,8 @@ export function templateOf(
     names: [...reads.variables],
     templateReads: reads.fields,
     templateText,
-    templateChoices: reads.choices,
-    joinedPaths: reads.joinedPaths,
-    evaluate: (lookup, turn, _onWarning, _failures, onCall) => {
-      const rendering = new Rendering(lookup, new Meter(turn), onCall);
+    evaluate: (lookup, turn) => {
+      const rendering = new Rendering(lookup, new Meter(turn));
       try {
         run(rendering);
         return rendering.text;

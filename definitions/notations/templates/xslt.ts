@@ -6,7 +6,7 @@ import { isContext, type Value } from '../../data/values/value.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { readXml } from '../../data/xml/read-xml.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { SOURCE_TEXT, UNNAMED_FIELD } from '../../model/variables/template-names.ts';
+import { SOURCE_TEXT, ANY_PART } from '../../model/variables/template-names.ts';
 import { scalarText } from './escaping.ts';
 import { partOf } from './functions.ts';
 import { atTag, Reads, TemplateSyntaxError, templateOf, type Rendering } from './template.ts';
@@ -126,8 +126,7 @@ class Translation {
       );
     }
     for (const each of wanted === undefined ? [name] : [SOURCE_TEXT, 'payload']) this.reads.variable(each);
-    for (const each of [...path, UNNAMED_FIELD]) this.reads.mentions.add(each);
-    if (wanted === undefined) this.reads.joinedPaths.push([name, ...path]);
+    for (const each of [...path, ANY_PART]) this.reads.mentions.add(each);
     const [place, escape] = [this.#document.placeOf(element), this.#escape];
     const read = (rendering: Rendering): Value =>
       wanted === undefined

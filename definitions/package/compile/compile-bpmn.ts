@@ -39,6 +39,7 @@ import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
 import { readNode } from '../../notations/bpmn/read/nodes.ts';
 import { readIntended } from '../../notations/bpmn/read/q.ts';
 import { readSignature } from '../../notations/bpmn/read/signature.ts';
+import { readVisibility } from '../../notations/bpmn/read/variables.ts';
 import { Report } from '../../notations/bpmn/report.ts';
 import type { RequiredVariables } from '../../notations/bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from '../../notations/bpmn/scope-start.ts';
@@ -274,6 +275,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     start: Object.freeze(scopeStartOf(context, graph, graph.children)),
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
     ...readSignature(context, process, variables),
+    ...readVisibility(context, process),
     ...readRoutes(context, process, graph),
     ...readIntended(process),
     ...(graph.isAudited === true ? { isAudited: true } : {}),

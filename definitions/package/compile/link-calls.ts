@@ -1,8 +1,8 @@
 /** Adds to each call of a process with `inputs` what its own file cannot know: that it passes nothing unnamed, and leaves steps to undo. */
 import { calledIdsOf } from '../../checks/lint/called-processes.ts';
+import { catchesCompensation } from '../../model/calls/undoable-calls.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import type { CallActivity, FlowNode, ProcessDefinition, ThrowDefinition } from '../../model/model.ts';
-import { catchesCompensation } from '../../model/undoable-calls.ts';
 import { offersAllVariables } from '../../model/variables/reads-and-writes.ts';
 
 export function linkCalls(processes: Map<string, ProcessDefinition>): void {

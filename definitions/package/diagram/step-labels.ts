@@ -100,6 +100,7 @@ export function waitLabel(trigger: Trigger): string {
 const OWN_ERRORS: ReadonlyMap<string, string> = new Map([
   [AT_MOST, 'too many iterations'],
   ['SUTRA.CALL.TIMEOUT', 'call timed out'],
+  ['SUTRA.CALL.OUTCOME_UNKNOWN', 'outcome unknown'],
 ]);
 
 export function handlerLabel(handler: Handler): string {

@@ -10,13 +10,12 @@ import { ceilingFindings } from '../over-ceilings.ts';
 import { type CompiledPackage, type CompileOptions } from '../package.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
 import { samplesOf } from '../scenarios/samples.ts';
-import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
+import { checkSecrets } from '../secrets/check-secrets.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 import { changeFindings } from './changes.ts';
 import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
 import { judgedPartsOf, judgeProofs } from './proofs.ts';
-import { checkShownSecrets } from './shown-secrets.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
@@ -73,9 +72,7 @@ function compileAndLint(
     ...ofModel,
     ...(auditsPackage === undefined ? checkUnauditedCalls(model) : []),
     ...(operator === undefined ? [] : ceilingFindings(model, operator)),
-    ...checkShownValues(model.processes),
-    ...checkShownSettings(model.processes),
-    ...checkShownSecrets(model),
+    ...checkSecrets(model),
     ...ofScenarios,
   ];
   return { model, findings: markAdvice(judgeProofs(all, judgedPartsOf(model))) };

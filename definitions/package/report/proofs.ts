@@ -4,15 +4,25 @@
  * P1 A proof is an error only in a file of our own dialect. Other engines' files and the original format keep the warning.
  * P2 A mark on the element, or on a scope around it, removes the finding that it names, and no other.
  * P3 The compiler refuses no proof, so a stored package that has one still loads.
+ * P4 A secret in a place that cannot be hidden is refused here too, also in other engines' files, and no mark removes it.
  */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { provingSteps } from '../../checks/lint/index.ts';
 import type { DecisionModel } from '../../dmn/decisions.ts';
-import { isIntended, isProof, markedNodeAt, markOf, processAt } from '../../model/intended.ts';
+import {
+  isIntended,
+  isOwnProcess,
+  isProof,
+  markedNodeAt,
+  markOf,
+  MARKS,
+  processAt,
+} from '../../model/intended.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import type { CompiledPackage, CompileOptions } from '../package.ts';
+import { checkSecrets } from '../secrets/check-secrets.ts';
 import { savedPackageSteps, standardPath } from '../standard-names.ts';
 import { withElementNames } from './name-elements.ts';
 
@@ -45,8 +55,8 @@ export function* newPackageSteps(
 /** Returns the compiler's findings about a new package, with an error for each proof. */
 export function* withProofs(model: PackageModel, compiled: readonly Finding[]): Steps<readonly Finding[]> {
   const parts = judgedPartsOf(model);
-  if (parts.isOriginalFormat === true) return compiled;
-  const found = judgeProofs(yield* provingSteps(model, isOwn), parts);
+  const proofs = parts.isOriginalFormat === true ? [] : yield* provingSteps(model, isOwnProcess);
+  const found = [...judgeProofs(proofs, parts), ...checkSecrets(model)];
   const errors = found.filter(({ severity }) => severity === 'error');
   return [...judgeProofs(compiled, parts), ...(yield* withElementNames(errors, model.files))];
 }
@@ -60,14 +70,11 @@ export function judgeProofs(findings: readonly Finding[], parts: JudgedParts): r
     const process = processAt(place, parts.processes);
     if (process === undefined)
       return isForeignTable(finding.place, parts) ? finding : { ...finding, severity: 'error' };
-    if (!isOwn(process)) return finding;
+    if (!isOwnProcess(process)) return finding;
+    if (!MARKS.includes(markOf(finding.code))) return { ...finding, severity: 'error' };
     const message = `${finding.message.replace(/\.$/, '')}. If you mean it, ${howToMark(process, finding)}.`;
     return { ...finding, severity: 'error', message };
   });
-}
-
-function isOwn({ rules, isForeign }: ProcessDefinition): boolean {
-  return !rules.isOfOtherEngine && isForeign !== true;
 }
 
 /** The compiler's findings name a file as it was saved, and a package's model has its standard name. */
@@ -84,7 +91,7 @@ function isForeignTable({ file }: Place, { tables = [], processes }: JudgedParts
   // A Camunda file that is also valid standard DMN has both readings.
   const isOfCamunda =
     table.source.dialect !== 'standard' || table.decisions.some(({ byCamunda }) => byCamunda !== undefined);
-  return isOfCamunda || (processes.length > 0 && !processes.some(isOwn));
+  return isOfCamunda || (processes.length > 0 && !processes.some(isOwnProcess));
 }
 
 function howToMark(process: ProcessDefinition, { code, place }: Finding): string {

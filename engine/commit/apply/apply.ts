@@ -13,8 +13,7 @@ import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { aliasKeyText, TIMER_ALIAS } from '../../core/data/aliases.ts';
-import type { ProcessOf } from '../../core/hiding/snapshot-values.ts';
-import { hiddenCause } from '../../core/hiding/turn-hiding.ts';
+import type { ProcessOf } from '../../core/secrets/snapshot-marks.ts';
 import { deadJoins } from '../../core/semantics/dead-joins.ts';
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult, AliasEffect, Effect } from '../../core/state/effect.ts';
@@ -423,7 +422,7 @@ class ApplyPass implements TurnSteps {
       const snapshot = withReachedEnds(work.snapshot, stimulus, result, model);
       for (const name of secretsLostBy(work.snapshot, stimulus, snapshot, this.#state.calls))
         (work.lostNames ??= new Set()).add(name);
-      work.apply(snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
+      work.apply(snapshot, result.effects, turn.cause, choice);
       work.noteTrace(stimulus);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);

@@ -1,7 +1,12 @@
 /** Finds the secrets that a turn has overwritten or removed, so that nothing is kept against which they could be guessed. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { keysIn } from '../../core/hiding/former-names.ts';
+import {
+  isContext,
+  keysIn,
+  ownProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/data/values/value.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import type { CallTargets } from './call-targets.ts';
@@ -19,20 +24,10 @@ export function secretsLostBy(
   if (before === null)
     return names.size === 0 ? [] : lostSecretsIn(givenBy(stimulus, after, calls), now, names);
   const old = before.scopes[0]?.variables ?? {};
-  // The version that has made a secret of a field may have retired, so that only the snapshot's list knows the value.
-  const lost = lostSecretsIn(old, now, dropsListedValue(before, after) ? keysIn(old) : names);
-  if (before.formerNames === undefined) return lost;
-  // A digest may be from before a migration.
-  const former = before.formerNames.variables.flatMap(({ name, copyOf }) =>
-    copyOf === undefined ? name : [],
-  );
-  return [...lost, ...lostSecretsIn(old, now, new Set(former))];
-}
-
-function dropsListedValue({ quotedValues: earlier }: Snapshot, { quotedValues: later }: Snapshot): boolean {
-  if (earlier === undefined || earlier === later) return false;
-  const kept = new Set(later?.map(([text]) => text));
-  return earlier.some(([text]) => !kept.has(text));
+  const { marks } = after;
+  // The version that has declared a secret may have retired, and nothing else knows from which fields it was copied.
+  const hasUnknownSources = marks?.isAll === true || marks?.names.some((name) => !names.has(name)) === true;
+  return lostSecretsIn(old, now, hasUnknownSources ? keysIn(old) : names);
 }
 
 /** Returns the variables with which a start begins. Its first turn may overwrite them before any snapshot has them. */

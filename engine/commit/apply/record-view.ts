@@ -8,6 +8,7 @@
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { encodeValue, parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
+import type { Secrets } from '../../core/secrets/mark-types.ts';
 import type { Effect } from '../../core/state/effect.ts';
 import type { RecordReader } from '../../core/state/stimulus.ts';
 import {
@@ -30,12 +31,14 @@ export interface ReadRecord {
   /** The decoded value is kept, because a loop may read one record many times. */
   decoded?: Value;
   readonly revision?: RecordState['revision'] | undefined;
+  readonly secrets?: Secrets | undefined;
   /** The row of a package's table holds no JSON that can be read. */
   readonly isUnreadable?: true;
 }
 
 interface Write extends RecordName {
   readonly value: Value;
+  readonly secrets?: Secrets;
   readonly exists: boolean;
   readonly rev: number;
 }
@@ -57,6 +60,10 @@ export class RecordView {
       revisionOf: (key) => {
         const request = { tenant, ...key };
         return this.availability(request) === 'here' ? this.#revisionOf(recordText(request)) : undefined;
+      },
+      secretsOf: (key) => {
+        const text = recordText({ tenant, ...key });
+        return (this.#written(text) ?? this.#read.get(text))?.secrets;
       },
       problemWith: (key, isWrite) => {
         const refusal = this.#refusals.find(
@@ -97,7 +104,7 @@ export class RecordView {
       .filter((effect) => effect.kind === 'recordWritten')
       .map(({ kind: _, ...write }) => ({ tenant, ...write }));
     const obstacles = writes
-      .map(({ value: _, ...name }): RecordRequest => ({ isForUpdate: true, ...name }))
+      .map(({ value: _, secrets: _secrets, ...name }): RecordRequest => ({ isForUpdate: true, ...name }))
       .filter((request) => this.availability(request) !== 'here');
     if (obstacles.length > 0) return obstacles;
     for (const write of writes) {

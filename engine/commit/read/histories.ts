@@ -1,7 +1,7 @@
 /**
- * Reads the histories that the migrations and cancellations of a batch ask for. Only their summaries stay in memory.
+ * Reads the histories that the migrations of a batch ask for. Only their summaries stay in memory.
  *
- * A damaged or very large history must not keep an instance from being cancelled, so the reading stops there. The caller
+ * A damaged or very large history must not keep an instance from being migrated, so the reading stops there. The caller
  * notices that from the count of turns, as it notices a row that is gone.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';

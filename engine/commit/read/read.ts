@@ -56,7 +56,7 @@ import { lockStartTimers, startTimersDue } from '../../store/triggers/start-time
 import { lockTimers, timersExist, type LockedTimer, type TimerKey } from '../../store/triggers/timers.ts';
 import type { KnownTasks } from '../../tasks/known-tasks.ts';
 import { hasParts, type PartChoice, type PartsRead, type StoredPart } from '../../turns/instance-parts.ts';
-import type { Settlement, BufferPlan } from '../../turns/turn.ts';
+import type { BufferPlan, Settlement } from '../../turns/turn.ts';
 import type { LockedState } from '../apply/apply.ts';
 import { CallTargets } from '../apply/call-targets.ts';
 import { aliasText, inboxText } from '../apply/key-texts.ts';
@@ -428,7 +428,6 @@ export class BatchState implements LockedState {
     if (instanceIds.length === 0) return false;
     const histories = (this.histories ??= new Map<string, ReadHistory>());
     await summariseHistories(this.#runner, instanceIds, histories);
-    await this.loadModels([...histories.values()].flatMap(({ summary }) => [...summary.migratedFrom.keys()]));
     return true;
   }
 
@@ -465,13 +464,13 @@ export class BatchState implements LockedState {
   }
 
   #counted(record: RecordState): ReadRecord {
-    const { access, value, table, revision } = record;
+    const { access, value, table, revision, secrets } = record;
     if (value === null || (table === undefined && this.size.takesUnmeasured(value))) return record;
     const plain = table && parseExactJsonText(value);
     if (plain?.ok === false) return { access, value: null, revision, isUnreadable: true };
     const decoded = (plain === undefined ? parseWithValues(value) : plain.value) as Value;
     this.size.add(memorySize(decoded), null);
-    return { access, value: null, revision, decoded };
+    return { access, value: null, revision, decoded, secrets };
   }
 
   /** Reads the missing rows. Returns false if none was missing. */

@@ -91,14 +91,6 @@ export class RowCache {
     return this.#tasks.get(taskId)?.instanceId;
   }
 
-  deploymentOf(taskId: string): string | undefined {
-    return this.#tasks.get(taskId)?.deploymentId;
-  }
-
-  hasSecrets(taskId: string): boolean {
-    return this.#tasks.get(taskId)?.policy.hasSecrets === true;
-  }
-
   forgetTask(taskId: string): void {
     this.#tasks.delete(taskId);
   }

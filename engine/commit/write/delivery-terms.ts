@@ -4,10 +4,10 @@ import {
   DEFAULT_KEY_LIFETIME_MS,
   defaultKeyLifetimeMs,
   METHOD_HEADER,
-  onlyReads,
   READING_METHODS,
 } from '../../../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import { effectOf } from '../../../definitions/notations/channels/channel-effect.ts';
 import { http } from '../../../definitions/notations/channels/transports.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { DeliveryTerms } from '../../ports/transport.ts';
@@ -15,15 +15,21 @@ import type { ChannelTerms } from '../../store/outbox/stricter-terms.ts';
 
 type MigratedTerms = Omit<ChannelTerms, 'instanceId' | 'module'>;
 
+/** On any other transport than HTTP, only a harmless call has terms, which keep it from being in doubt. */
 export function deliveryTermsOf(
-  { headers, expectsAnswer }: SendEffect,
+  { headers, expectsAnswer, isGuarded }: SendEffect,
   channel: ChannelDefinition | undefined,
-): DeliveryTerms {
-  const terms = channel === undefined ? {} : { address: addressDigestOf(channel.bind) };
-  // Some services do work for a GET, which the author says with `effect: once`.
-  if (channel?.effect === 'once') return { isOnce: true, ...terms };
-  if (READING_METHODS.includes(headers[METHOD_HEADER] ?? '')) return { isReadOnly: true, ...terms };
-  const keyLifetimeMs = channel?.keyLifetimeMs ?? defaultKeyLifetimeMs(expectsAnswer);
+): DeliveryTerms | null {
+  // Undo steps guard a call on any channel, so it can be in doubt even on a harmless one.
+  const mayBeHarmless = isGuarded !== true;
+  if (channel?.transport !== http.name)
+    return expectsAnswer && mayBeHarmless && effectOf(channel) === 'harmless' ? { isReadOnly: true } : null;
+  const terms = { address: addressDigestOf(channel.bind) };
+  // Some services do work for a GET, which the author says with `effect`.
+  if (channel.effect === 'once') return { isOnce: true, ...terms };
+  const isReading = channel.effect === undefined && READING_METHODS.includes(headers[METHOD_HEADER] ?? '');
+  if (mayBeHarmless && (isReading || channel.effect === 'harmless')) return { isReadOnly: true, ...terms };
+  const keyLifetimeMs = channel.keyLifetimeMs ?? defaultKeyLifetimeMs(expectsAnswer);
   return keyLifetimeMs === undefined ? terms : { keyLifetimeMs, ...terms };
 }
 
@@ -45,7 +51,8 @@ function strictestOf(given: readonly ChannelDefinition[]): Pick<ChannelTerms, 'k
   return { keyLifetimeMs: Math.min(...lifetimes), isDefault: false };
 }
 
-function mayHaveEffect({ transport, direction, effect, connector }: ChannelDefinition): boolean {
-  if (transport !== http.name || direction === 'inbound') return false;
-  return effect === 'once' || !onlyReads(connector);
+function mayHaveEffect(channel: ChannelDefinition): boolean {
+  return (
+    channel.transport === http.name && channel.direction !== 'inbound' && effectOf(channel) === 'guarded'
+  );
 }

@@ -1,6 +1,7 @@
 /** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
 import { newId } from '../../../base/new-id.ts';
-import { BLOCKED, SUSPENDED } from '../../core/barrier.ts';
+import { BLOCKED } from '../../core/barrier.ts';
+import { SUSPENDED } from '../../core/calls/awaited-outcomes.ts';
 import { callIdsOf } from '../../core/state/called-instance.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -41,11 +42,10 @@ export function writeFailures(runner: StatementRunner, works: readonly InstanceW
   if (resolved.length > 0) writes.push(resolveInstanceIncidents(runner, idsOf(resolved)));
   if (raised.length > 0) writes.push(raiseInstanceIncidents(runner, raised.map(incidentOf)));
   if (held.length > 0) writes.push(holdInstances(runner, idsOf(held), true));
-  const deadlines = held.flatMap(
-    ({ origin, snapshot }) =>
-      snapshot?.deadlineIds?.map((waitId) => ({ instanceId: origin.id, waitId })) ?? [],
+  const running = held.flatMap(({ origin, snapshot }) =>
+    runningTimerIds(snapshot).map((waitId) => ({ instanceId: origin.id, waitId })),
   );
-  if (deadlines.length > 0) writes.push(releaseTimers(runner, deadlines));
+  if (running.length > 0) writes.push(releaseTimers(runner, running));
   if (repaired.length === 0) return { writes, released: null };
   const released = holdInstances(runner, idsOf(repaired), false);
   return { writes: [...writes, released], released };
@@ -57,6 +57,15 @@ export function writeBlocks(runner: StatementRunner, works: readonly InstanceWor
   for (const { block, origin } of works)
     if (block !== null) writes.push(blockInstance(runner, { instanceId: origin.id, ...block }));
   return writes;
+}
+
+/** Lists the timers that fire although the instance has failed: its deadlines, and those that tell of its interrupted calls. */
+function runningTimerIds(snapshot: Snapshot | null): readonly number[] {
+  const { deadlineIds = [], interruptedCalls = [] } = snapshot ?? {};
+  return [
+    ...deadlineIds,
+    ...interruptedCalls.flatMap(({ id, timer }) => (timer === null ? [] : [id, timer.id])),
+  ];
 }
 
 function isFailed(snapshot: Snapshot | null): boolean {

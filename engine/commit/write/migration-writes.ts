@@ -1,8 +1,11 @@
 /** A batch's writes for migrated instances, apart from the instance rows themselves. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { aliasKeyText } from '../../core/data/aliases.ts';
+import { marksOf } from '../../core/secrets/snapshot-marks.ts';
+import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { hideKeys } from '../../store/instances/aliases.ts';
 import {
-  markFormerSecrets,
   migrateOutboxRows,
   migrateTasks,
   moveDeliveryIncidents,
@@ -10,9 +13,11 @@ import {
   type MigratedCall,
 } from '../../store/instances/migrated-instances.ts';
 import { adoptChannelTerms } from '../../store/outbox/stricter-terms.ts';
+import { hiddenWhole } from '../../store/tasks/hidden-errors.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { migratedTermsOf } from './delivery-terms.ts';
 import { terminalPolicyOf } from './outbox-row.ts';
+import { hidesBusinessKey } from './search-columns.ts';
 
 export interface MigrationWrites {
   readonly writes: readonly Promise<unknown>[];
@@ -30,7 +35,6 @@ export function writeMigrations(
 ): MigrationWrites {
   const migrated = works.filter(isMigrated);
   if (migrated.length === 0 && works.every((work) => work.readSnapshot?.status !== 'failed')) return NONE;
-  const bringing = migrated.filter(bringsSecrets);
   // An ended instance has no calls to migrate, because they were withdrawn.
   const calls = works.flatMap((work) => migratedCalls(work, models));
   const failures = works.flatMap(movedFailure);
@@ -45,13 +49,7 @@ export function writeMigrations(
     writes.push(fetchable, moveDeliveryIncidents(runner, instanceIds));
   }
   if (failures.length > 0) writes.push(moveInstanceIncidents(runner, failures));
-  if (bringing.length > 0)
-    writes.push(
-      markFormerSecrets(
-        runner,
-        bringing.flatMap(({ snapshot }) => snapshot?.deploymentId ?? []),
-      ),
-    );
+  writes.push(...migrated.flatMap((work) => hideNewSecrets(runner, work, models)));
   return { writes, fetchable };
 }
 
@@ -61,8 +59,31 @@ function isMigrated({ readSnapshot, origin, migratedCalls: calls }: InstanceWork
   return readSnapshot !== null && readSnapshot.deploymentId !== origin.deploymentId;
 }
 
-function bringsSecrets({ snapshot }: InstanceWork): boolean {
-  return (snapshot?.formerNames ?? snapshot?.quotedValues) !== undefined;
+/** The new version may declare a name sensitive from which a stored key has come. */
+function hideNewSecrets(
+  runner: StatementRunner,
+  { origin, readSnapshot: before, snapshot, aliases: added }: InstanceWork,
+  models: ReadonlyMap<string, PackageModel>,
+): Promise<unknown>[] {
+  if (before === null || snapshot?.marks === undefined) return [];
+  const isHiddenIn = (state: Snapshot): boolean | undefined => {
+    const process = models.get(state.deploymentId)?.processes.get(state.processId);
+    return (
+      process &&
+      hidesBusinessKey(
+        marksOf(state, () => process),
+        process,
+      )
+    );
+  };
+  const hidesBusinessKeys = isHiddenIn(snapshot) === true && isHiddenIn(before) !== true;
+  const shown = new Set([...before.aliases, ...added].filter(({ isSecret }) => !isSecret).map(aliasKeyText));
+  const values = snapshot.aliases.flatMap((alias) =>
+    alias.isSecret && shown.has(aliasKeyText(alias)) ? alias.value : [],
+  );
+  return hidesBusinessKeys || values.length > 0
+    ? [hideKeys(runner, origin.id, values, hidesBusinessKeys)]
+    : [];
 }
 
 function tightenTerms(
@@ -79,7 +100,7 @@ function tightenTerms(
 
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {
   return [...(work.migratedCalls?.values() ?? [])].map((call) => {
-    const { idempotencyKey, deploymentId, processId, elementId, terminalWait } = call;
+    const { idempotencyKey, deploymentId, processId, elementId, terminalWait, newSecret } = call;
     const model = models.get(deploymentId);
     if (model === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);
     return {
@@ -89,7 +110,11 @@ function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageMo
       version: model.identity.version,
       processId,
       elementId,
-      terminalPolicy: terminalPolicyOf(terminalWait),
+      terminalPolicy: {
+        ...terminalPolicyOf(terminalWait),
+        ...(newSecret !== undefined && { secrets: hiddenWhole(newSecret) }),
+      },
+      isGuarded: call.isGuarded === true,
       needsKey: [...model.channels.values()].some(({ task }) => task?.keyLimit !== undefined),
     };
   });

@@ -10,11 +10,14 @@ import {
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
-import { http, pull } from '../../../definitions/notations/channels/transports.ts';
+import { pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
+import type { RequestSecrets } from '../../core/secrets/mark-types.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
+import { hasSecrets } from '../../deployments/version-summary.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
+import type { StoredPolicy } from '../../store/tasks/settle.ts';
 import type { InstanceOrigin } from '../../turns/instance-work.ts';
 import { deliveryTermsOf } from './delivery-terms.ts';
 import type { StoredValues } from './stored-values.ts';
@@ -28,6 +31,8 @@ export type OutboxRowOf = (
   /** A task may refer to these stored values instead of copying them. */
   values?: StoredValues,
 ) => OutboxRow;
+
+const NO_SECRETS: RequestSecrets = { names: [] };
 
 export function outboxRows(
   { externalTask }: Pick<Settings, 'externalTask'>,
@@ -57,9 +62,10 @@ export function outboxRows(
     const agreed = terms === undefined ? delays : { contract: terms, ...delays };
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
-    const counted = send.hasSecrets ? { hasSecrets: true, quotedCount: send.quotedCount, ...keyed } : keyed;
-    const ruled = transport === http.name ? { terms: deliveryTermsOf(send, channel), ...counted } : counted;
-    const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;
+    const marked = withSecrets(keyed, send, model);
+    const ownTerms = deliveryTermsOf(send, channel);
+    const ruled = ownTerms === null ? marked : { terms: ownTerms, ...marked };
+    const policy = send.isGuarded === true ? { ...guardOf(send), ...ruled } : ruled;
     return {
       id: markedLike(origin.id, newId()),
       transport,
@@ -87,6 +93,17 @@ export function outboxRows(
       deadlineMs: send.deadlineMs,
     };
   };
+}
+
+/** A notice has no marks. In a package with secrets it gets empty ones, or its row would be taken for one of an earlier release. */
+function withSecrets(policy: object, send: SendEffect, model: PackageModel): object {
+  const secrets = send.secrets ?? (hasSecrets({ model }) ? NO_SECRETS : undefined);
+  return secrets === undefined ? policy : { secrets, ...policy };
+}
+
+/** A released migration reads the key `isUndoable`, so it keeps that name. */
+function guardOf({ outlastsDeadline }: SendEffect): StoredPolicy {
+  return outlastsDeadline === true ? { isUndoable: true, outlastsDeadline } : { isUndoable: true };
 }
 
 /** Nobody waits for a send over HTTP, so it is repeated until it arrives, whatever its service says. */
@@ -120,5 +137,6 @@ function atMost(value: number | null | undefined, ceiling: number): number | und
 /** Tells the statements that make a task terminal which wait is to be fired then. */
 export function terminalPolicyOf(terminalWait: SendEffect['terminalWait']): object {
   if (terminalWait === null) return {};
-  return { terminalWaitId: terminalWait.waitId, terminalPartId: terminalWait.partId };
+  const { waitId, partId, catchesUnknown } = terminalWait;
+  return { terminalWaitId: waitId, terminalPartId: partId, ...(catchesUnknown && { catchesUnknown }) };
 }

@@ -1,16 +1,22 @@
 /**
  * Keeps the index of searchable values in step with the snapshots.
  *
- * - An instance has exactly the terms of its stored snapshot, at the paths that its deployment declares.
+ * - An instance has exactly the terms that readers see of its stored snapshot, at the paths that its deployment declares.
  * - A turn that changes none of those values writes nothing, and walks no variable that it has left alone.
  */
 import { firstNamesOf, leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { InstanceMarks } from '../../core/secrets/instance-marks.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteTerms, insertTerms } from '../../store/instances/terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { searchedScopesOf } from './search-columns.ts';
+
+interface Searched {
+  readonly scopes: readonly Pick<Scope, 'variables'>[];
+}
 
 /** @param works the instances whose rows are kept */
 export function writeTerms(
@@ -24,13 +30,15 @@ export function writeTerms(
     const paths = models.get(origin.deploymentId)?.searchable;
     const isMigrated = before !== null && before.deploymentId !== origin.deploymentId;
     if (snapshot === null || (paths === undefined && !isMigrated)) continue;
+    const searched = searchedIn(snapshot, models);
     if (before !== null) {
-      if (!isMigrated && paths?.every((path) => isUnchanged(before, snapshot, path))) continue;
+      const old = isMigrated ? null : searchedIn(before, models);
+      if (old !== null && paths?.every((path) => isUnchanged(old, searched, path))) continue;
       if (paths !== undefined || models.get(before.deploymentId)?.searchable !== undefined)
         stale.push(origin.id);
     }
     for (const path of paths ?? []) {
-      for (const text of textsAt(snapshot, path))
+      for (const text of textsAt(searched, path))
         rows.push({ instanceId: origin.id, tenant: origin.tenant, path, text });
     }
   }
@@ -40,7 +48,18 @@ export function writeTerms(
   return writes;
 }
 
-function isUnchanged(before: Snapshot, after: Snapshot, path: string): boolean {
+/** An earlier release has stored no marks, and has indexed all values. */
+function searchedIn(snapshot: Snapshot, models: ReadonlyMap<string, PackageModel>): Searched {
+  if (snapshot.marks === undefined) return snapshot;
+  const scopes = searchedScopesOf(
+    snapshot,
+    new InstanceMarks(snapshot.marks),
+    (deploymentId, processId) => models.get(deploymentId)?.processes.get(processId) ?? null,
+  );
+  return { scopes };
+}
+
+function isUnchanged(before: Searched, after: Searched, path: string): boolean {
   const isSame = (name: string): boolean => {
     const [was, is] = [variablesNamed(before, name), variablesNamed(after, name)];
     return was.length === is.length && was.every((value, index) => value === is[index]);
@@ -50,14 +69,11 @@ function isUnchanged(before: Snapshot, after: Snapshot, path: string): boolean {
   return was.size === is.size && [...was].every((text) => is.has(text));
 }
 
-function variablesNamed({ scopes }: Snapshot, name: string): readonly (Value | undefined)[] {
+function variablesNamed({ scopes }: Searched, name: string): readonly (Value | undefined)[] {
   return scopes.map(({ variables }) => ownProperty(variables, name)).filter((value) => value !== undefined);
 }
 
-export function textsAt(
-  { scopes }: { readonly scopes: readonly Pick<Scope, 'variables'>[] },
-  path: string,
-): ReadonlySet<string> {
+export function textsAt({ scopes }: Searched, path: string): ReadonlySet<string> {
   const texts = new Set<string>();
   for (const { variables } of scopes) {
     someLeafAt(variables, path, (leaf) => {

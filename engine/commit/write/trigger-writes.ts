@@ -103,10 +103,11 @@ function signalNames(snapshot: Snapshot | null): ReadonlySet<string> {
 }
 
 function thrownBy({ origin, signals, snapshot }: InstanceWork): ThrownSignal[] {
-  return signals.map(({ name, payload, place }) => ({
+  return signals.map(({ name, payload, secrets, place }) => ({
     tenant: origin.tenant,
     name,
     payload: encodeValue(payload),
+    secrets,
     throwerId: origin.id,
     causeId: causeIdOf(origin.id, place),
     trace: snapshot?.trace,

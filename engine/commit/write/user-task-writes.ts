@@ -4,6 +4,7 @@ import { newId } from '../../../base/new-id.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { hasUserTasks, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { DEFAULT_PRIORITY } from '../../../definitions/model/user-task.ts';
+import { WITHHELD_TEXT } from '../../core/secrets/masking.ts';
 import type { Part, Scope, Snapshot, Wait } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
@@ -185,7 +186,7 @@ function rowOf(
     deploymentId,
     processId,
     elementId: wait.elementId,
-    name: facts.title ?? null,
+    name: facts.titleHiddenBy === undefined ? (facts.title ?? null) : WITHHELD_TEXT,
     assignee: facts.assignee ?? null,
     candidateUsers: facts.candidateUsers ?? [],
     candidateGroups: facts.candidateGroups ?? [],

@@ -44,7 +44,7 @@ import { confirmTenants } from '../../store/removal/refusals.ts';
 import { deleteSent } from '../../store/send-queue.ts';
 import { shortReceipts, type Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
-import { isCaught, type AttemptEnd } from '../../tasks/end-attempt.ts';
+import { firesWait, type AttemptEnd } from '../../tasks/end-attempt.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
@@ -56,12 +56,12 @@ import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { writeBuffer } from './buffer-writes.ts';
 import { writeBlocks, writeFailures, writeTerminations } from './failure-writes.ts';
-import { writeInterruptions } from './interruption-writes.ts';
+import { writeInterruptions, writeOverdueCalls } from './interruption-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
-import { activeElementsOf, businessKeyOf } from './search-columns.ts';
+import { activeElementsOf, businessKeyOf, NO_BUSINESS_KEY } from './search-columns.ts';
 import {
   writeCalledInstances,
   writeCalls,
@@ -175,8 +175,8 @@ export function writeBatch(
   const awaited = parts.concat(records, withdrawals, triggers.writes, letters);
   if (awaited.length === 0 && !changed.some(takesUniqueAlias)) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
-  // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
-  const isDueNow = released !== null || settled.ends.some(isCaught);
+  // Timers that a repair lets go, and the wait of a call whose attempt has ended, may be due at once.
+  const isDueNow = released !== null || settled.ends.some(firesWait);
   const earliestTimerMs = isDueNow ? 0 : earliestOf(timers.inserts);
   return allAnswered(
     main.concat(calls, aliases, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
@@ -197,6 +197,7 @@ export function writeBatch(
 
 function writeRareChanges(transaction: Transaction, works: readonly InstanceWork[]): Promise<unknown>[] {
   return [
+    ...writeOverdueCalls(transaction, works),
     ...writeInterruptions(transaction, works),
     ...writeBlocks(transaction, works),
     ...writeTerminations(transaction, works),
@@ -423,14 +424,13 @@ function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions[
     failureCode: failure?.code ?? null,
     failureMessage: failure?.message ?? null,
     failureElement: failure?.elementId ?? null,
-    businessKey: work.isNew
+    ...(work.isNew
       ? businessKeyOf(
-          work.snapshot,
+          snapshotOf(work),
           work.aliases,
-          models.get(work.origin.deploymentId)?.processes.get(work.origin.processId),
-          work.rerun?.original,
+          models.get(deploymentId)?.processes.get(processId) ?? null,
         )
-      : null,
+      : NO_BUSINESS_KEY),
     activeElements: activeElementsOf(snapshotOf(work)),
     ends: work.hasEnded ? ends?.join(' ') : undefined,
     reply: work.reply,
@@ -479,11 +479,19 @@ function writeAliases(
   const rows = works
     .filter((work) => !work.hasEnded && work.aliases.length > 0)
     .flatMap((work) =>
-      work.aliases.map(({ deploymentId, name, value, isUnique }) => {
+      work.aliases.map(({ deploymentId, name, value, isUnique, isSecret }) => {
         const identity = models.get(deploymentId)?.identity;
         if (identity === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);
         const { tenant, module } = identity;
-        return { tenant, module, name, value, isUnique, instanceId: work.origin.id };
+        return {
+          tenant,
+          module,
+          name,
+          value,
+          isUnique,
+          isHidden: isSecret === true,
+          instanceId: work.origin.id,
+        };
       }),
     );
   const ended = works

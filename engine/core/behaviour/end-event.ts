@@ -3,7 +3,7 @@ import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
-import { noteThrown } from '../hiding/secret-texts.ts';
+import { causeOf } from '../secrets/site-marks.ts';
 import { rethrowBpmnError, throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { endRun } from '../semantics/loops.ts';
@@ -39,8 +39,7 @@ export const endEvent: Behaviour<EndEvent> = {
       }
       if (result.kind === 'error') {
         const ownMessage = result.message === undefined ? null : evaluate(step, token, result.message);
-        if (result.message && typeof ownMessage === 'string')
-          noteThrown(step, token, result.message, ownMessage);
+        const cause = result.message === undefined ? null : causeOf(token, result.message);
         const defaultMessage = token.scope.graph.rules.omitsDefaultErrorMessage
           ? null
           : `thrown by the end event ${node.id}`;
@@ -49,6 +48,7 @@ export const endEvent: Behaviour<EndEvent> = {
           message: typeof ownMessage === 'string' ? ownMessage : defaultMessage,
           // An author's message may quote variables, which the history must not show.
           ...(typeof ownMessage === 'string' ? { reported: 'withheld' } : {}),
+          ...(cause !== null && { messageHiddenBy: cause }),
           uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT',
         });
         return;
@@ -75,14 +75,15 @@ function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit):
 }
 
 /**
- * Of a called flow that its caller is undoing, and of a cancelled instance, only the token's own compensation handler runs. The
- * others must still follow.
+ * Of a called flow that its caller is undoing, of a cancelled instance, and of the undoing of a late success, only the token's own
+ * compensation handler runs. The rest must go on.
  */
 function runningPartOfProcess(token: LiveToken): LiveScope {
   const process = processScopeOf(token.scope);
   let { scope } = token;
-  while (scope.owner !== null && scope.owner !== process.owner && !scope.owner.scope.isCancelling)
-    scope = scope.owner.scope;
+  const isOutside = (owner: LiveToken): boolean =>
+    owner === process.owner || owner.scope.isCancelling || owner.compensating?.isBesideFlow === true;
+  while (scope.owner !== null && !isOutside(scope.owner)) scope = scope.owner.scope;
   return scope;
 }
 

@@ -2,7 +2,7 @@
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import { evaluate, kindOf } from '../data/evaluate.ts';
-import { quotable } from '../hiding/secret-texts.ts';
+import { quotable } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -43,13 +43,8 @@ export function textAt(
 }
 
 /** Returns the end of the failure message "… calls the process x", which says that no such version is deployed. */
-export function whichIsMissing(
-  step: Step,
-  token: LiveToken,
-  source: CallBinding,
-  binding: CallBinding<string>,
-): string {
+export function whichIsMissing(token: LiveToken, source: CallBinding, binding: CallBinding<string>): string {
   if (typeof binding === 'string' || binding.kind === 'deployment') return ', which no active package has';
-  const value = quotable(step, token, typeof source === 'string' ? null : source.value, binding.value);
+  const value = quotable(token, typeof source === 'string' ? null : source.value, binding.value);
   return ` with the ${binding.kind} ${value}, which no deployment has`;
 }

@@ -7,7 +7,10 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { siteOf } from '../data/evaluate.ts';
 import { assignAll, define, ownContext } from '../data/scope-variables.ts';
 import { returnedVariables } from '../data/task-variables.ts';
-import { noteReturned } from '../hiding/computed/cut-secrets.ts';
+import type { Mark } from '../secrets/mark-types.ts';
+import { atPath, joinAll } from '../secrets/mark.ts';
+import { markMerged, markOfVariables, markPath } from '../secrets/scope-marks.ts';
+import { markOf, markOfParams } from '../secrets/site-marks.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import { hasReturned, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -29,7 +32,7 @@ export function withAll(
 export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): Context {
   const declared = (): Context | null => declaredResult(step, called);
   const values = (node.results ?? []).map((result) => resultOf(step, node, called, result, declared));
-  return assignResults(step, token, node, called, values, declared);
+  return assignResults(token, node, called, values, declared);
 }
 
 /** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
@@ -43,7 +46,7 @@ export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope
       values[index] = resultOf(step, node, called, result, declared);
     });
   }
-  assignResults(step, token, node, called, values, declared);
+  assignResults(token, node, called, values, declared);
 }
 
 function resultOf(
@@ -62,7 +65,6 @@ function resultOf(
 }
 
 function assignResults(
-  step: Step,
   { scope }: LiveToken,
   node: CallActivity,
   called: LiveScope,
@@ -71,9 +73,19 @@ function assignResults(
 ): Context {
   const all = (): Context => declared() ?? returnedVariables(scope, node, called);
   const variables = node.results === null ? all() : withAll(values, node.resultsUnderAll, all);
+  if (scope.writes.marks !== null) markMerged(scope, variables, markOfResults(node, called));
   assignAll(scope, variables);
-  noteReturned(step, scope, node, called, variables);
   return variables;
+}
+
+function markOfResults({ id, results, resultsUnderAll }: CallActivity, called: LiveScope): Mark {
+  const { result } = called.graph.process;
+  const site = siteOf(called, id);
+  const whole = result === undefined ? markOfVariables(called, called.variables) : markOfParams(site, result);
+  const named = (results ?? []).map(({ variable, expression }) =>
+    atPath([variable], expression === null ? whole : markOf(site, expression)),
+  );
+  return joinAll(results === null || resultsUnderAll !== undefined ? [whole, ...named] : named);
 }
 
 /** Evaluates the `result` of the scope's process, or returns null if it has none. @throws ElementFailure */
@@ -101,7 +113,13 @@ export function setInstanceResult(step: Step): boolean {
   const { root } = step;
   try {
     const result = declaredResult(step, root);
-    if (result !== null) define(root, RESULT_VARIABLE, result);
+    if (result === null) return true;
+    markPath(
+      root,
+      [RESULT_VARIABLE],
+      markOfParams(siteOf(root, root.elementId), root.graph.process.result ?? []),
+    );
+    define(root, RESULT_VARIABLE, result);
     return true;
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;

@@ -9,8 +9,8 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { mergeContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { finishOf, type Finish } from '../../../definitions/model/calls/undoable-calls.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import { finishOf, type Finish } from '../../../definitions/model/undoable-calls.ts';
 import { isOnSidePath, mayGoOn } from '../calls/returned-flows.ts';
 import { countCopy, ownContext, processScopeOf } from '../data/scope-variables.ts';
 import { calledGraph } from '../state/called-instance.ts';

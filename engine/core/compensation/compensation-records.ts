@@ -20,32 +20,30 @@ import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import { undoPlace } from '../keys/places.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { calledGraph } from '../state/called-instance.ts';
-import type { EventHandler, Graph } from '../state/graph.ts';
+import type { Graph } from '../state/graph.ts';
 import type { DueHandler, LiveScope, LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { takeFromReturnedFlows } from './called-flows.ts';
+import { coverDropped, droppedRecords, keepDropped, noteFinishedWork } from './dropped-undo.ts';
+import { compensationHandlerIn } from './undo-steps.ts';
 
 type Records = readonly CompensationRecord[];
-
-/** Finds the event sub-process with a compensation start event among a scope's handlers. */
-export function compensationHandlerIn(handlers: readonly EventHandler[]): EventHandler | undefined {
-  return handlers.find(({ start }) => start.triggers.some(({ kind }) => kind === 'compensation'));
-}
 
 /** Wraps the compensation records and variables of a finished sub-process scope in one record, before its token completes. */
 export function keepInside(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
   const { owner, graph } = scope;
   const keepsAll =
     outcome === 'completed' || graph.hasNestedCompensation || graph.rules.compensatesTerminatedScopes;
-  const all = step.compensations.inScope(scope.id);
-  const inside = keepsAll ? all : recordsOfFlows(all);
   const undoesItself = keepsAll && compensationHandlerIn(scopeFactsAt(scope).handlers) !== undefined;
-  if (owner === null || (inside.length === 0 && !undoesItself)) return;
   const isBare = scope.graph.compensatesWithoutSnapshots && !undoesItself;
-  if (isBare && isOfEventSubProcess(scope)) return;
+  if (owner === null || (isBare && isOfEventSubProcess(scope))) return;
+  const all = step.compensations.take(scope.id, null);
+  const inside = keepsAll ? all : keepOnlyFlows(step, owner, all);
+  if (undoesItself) coverDropped(step, owner);
+  else if (inside.length === 0) return;
   const variables = isBare ? null : mergeContext(keptOfRun(owner.scope), ownContext(scope));
   if (variables !== null) countCopy(scope, variables);
   step.compensations.add({
@@ -63,6 +61,7 @@ export function keepInside(step: Step, scope: LiveScope, outcome: 'completed' | 
 /** Records a completed activity for compensation. For a loop or an activity with local data, call it once, after all runs. */
 export function keepActivity(step: Step, token: LiveToken, node: Activity): void {
   const { compensationHandlerId } = token.scope.graph.facts(node.id);
+  if (compensationHandlerId === null && !hasFrames(node)) noteFinishedWork(step, token);
   if (compensationHandlerId === null && step.compensations.isEmpty) return;
   if (hasFrames(node)) {
     keepRuns(step, token, node);
@@ -123,15 +122,32 @@ export function splitRecords(
 
 /** Selects the records that called flows have left in a process with BPMN's rules. Only they bring interrupted calls there. */
 export function recordsOfFlows(records: Records): Records {
-  return splitRecords(
-    records,
-    ({ called, interruptedCallId }) => called !== undefined || interruptedCallId !== undefined,
-  ).taken;
+  return splitRecords(records, isOfFlow).taken;
 }
 
-/** Makes the record by which the token's activity is undone by its own handler. */
-export function handlerRecord(step: Step, token: LiveToken, handlerId: string): CompensationRecord {
+function isOfFlow({ called, interruptedCallId }: CompensationRecord): boolean {
+  return called !== undefined || interruptedCallId !== undefined;
+}
+
+/** Does the same for records that were taken from inside the token's activity, and drops the others. */
+export function keepOnlyFlows(step: Step, token: LiveToken, records: Records): Records {
+  const { taken, left } = splitRecords(records, isOfFlow);
+  keepDropped(step, token, droppedRecords(step, token.scope, left));
+  return taken;
+}
+
+/**
+ * Makes the record by which the token's activity is undone by its own handler.
+ * @param callId the handler runs only if this interrupted call has succeeded
+ */
+export function handlerRecord(
+  step: Step,
+  token: LiveToken,
+  handlerId: string,
+  callId?: number,
+): CompensationRecord {
   const { scope, elementId } = token;
+  coverDropped(step, token, callId);
   const record = { id: step.allocate(), scopeId: scope.id, elementId, handlerId, ...undoPlace(token) };
   const names = scope.graph
     .facts(elementId)
@@ -180,7 +196,8 @@ export function keepRun(step: Step, run: LiveToken, owner: LiveToken): void {
   const common = { scopeId: owner.scope.id, elementId: run.elementId, pendingTokenId: owner.id };
   for (const record of keptInside(run.scope, handlerId, inside))
     step.compensations.add({ ...record, ...common });
-  if (handlerId === null || run.scope.graph.compensatesWithoutSnapshots) return;
+  if (handlerId === null || run.scope.graph.compensatesWithoutSnapshots) return noteFinishedWork(step, run);
+  coverDropped(step, run);
   const variables = ownContext(run.scope);
   step.compensations.add({ id: step.allocate(), ...common, handlerId, variables, ...undoPlace(run) });
 }

@@ -7,26 +7,27 @@
  * H3 The scope of a completed sub-process is reopened with its saved variables while its handlers run. Its kind is `restored`.
  * H4 No handler starts while the report of an interrupted call is awaited. An incident about such a call holds up only the
  *    handlers of activities that completed before the call began, because the call may depend on their work.
- * H5 A process with `undoesLateResults` ends only after it has undone the interrupted calls that no throw event has covered.
- *    The instance does the same for the interrupted flows without `inputs`, all at once.
+ * H5 For the same reason, no handler starts while another token undoes a late success that holds the flow (late-successes.ts).
  * H6 The earlier runs of a long loop stay one record until their turn comes. So their scopes are not yet reopened,
  *    and the turns of the other handlers do not grow with them.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
+import { scopesAround } from '../calls/holds.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { callIdsIn } from '../state/interrupted-call-book.ts';
 import type { InterruptedCall } from '../state/interrupted-call.ts';
-import { addChild, isReopened, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isReopened, type LiveCompensation, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
-import { isUndoneByCaller, reopenFlow } from './called-flows.ts';
-import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
-import { dropSettledFlows, interruptedFlowsOf, takeLateRecords } from './interrupted-flows.ts';
+import { reopenFlow } from './called-flows.ts';
+import { takeRecords } from './compensation-records.ts';
+import { dropSettledFlows } from './interrupted-flows.ts';
 import { takeNested } from './nested-compensation.ts';
+import { compensationHandlerIn } from './undo-steps.ts';
 
 /** Starts the compensation handlers for a throw event. Returns `done` if the token need not wait for them. */
 export function throwCompensation(
@@ -65,19 +66,6 @@ function allTogether({ graph }: LiveScope, groups: readonly CompensationGroup[])
   return [...runs.filter((run) => !isTask(run)), ...runs.filter(isTask).reverse()];
 }
 
-/** Starts to undo the interrupted calls that are left when a process would end (H5). Returns false if it may end now. */
-export function undoLateResults(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): boolean {
-  if (step.interruptedCalls === null || (scope.owner !== null && scope.kind !== 'called')) return false;
-  if (isUndoneByCaller(scope)) return false;
-  for (const flow of scope === step.root ? interruptedFlowsOf(step) : []) {
-    flow.owner = newRunner(step, scope, flow.elementId, [], outcome);
-    addChild(flow.owner, flow);
-    undoLateResults(step, flow, 'completed');
-  }
-  if (scope.graph.undoesLateResults) undoAtEnd(step, scope, takeLateRecords(step, scope), outcome);
-  return scope.tokens.size > 0;
-}
-
 /** Starts the handlers of the records, if there are any. The scope ends after them. */
 export function undoAtEnd(
   step: Step,
@@ -85,9 +73,14 @@ export function undoAtEnd(
   records: readonly CompensationRecord[],
   outcome: 'completed' | 'terminated',
 ): void {
-  const elementId = firstHandlerIn(records) ?? records[0]?.elementId;
-  if (elementId !== undefined)
-    continueCompensation(step, newRunner(step, scope, elementId, records, outcome));
+  if (records.length === 0) return;
+  step.withdrawWaits(scope);
+  undoDetached(step, scope, records, { isTerminating: outcome === 'terminated' });
+}
+
+/** Starts the handlers of records of the root, while its flow goes on. */
+export function undoBesideFlow(step: Step, records: readonly CompensationRecord[]): void {
+  undoDetached(step, step.root, records, { isBesideFlow: true });
 }
 
 /** Lets a token that already runs handlers undo these records after them. */
@@ -98,18 +91,15 @@ export function undoAfterwards(step: Step, runner: LiveToken, records: readonly 
   step.withdrawWaits(runner.scope);
 }
 
-function newRunner(
+function undoDetached(
   step: Step,
   scope: LiveScope,
-  elementId: string,
   records: readonly CompensationRecord[],
-  outcome: 'completed' | 'terminated',
-): LiveToken {
-  step.withdrawWaits(scope);
-  const runner = step.newWaitingToken(scope, elementId);
-  const groups = groupsOfAll(step, runner, records).reverse();
-  runner.compensating = { groups, isDetached: true, isTerminating: outcome === 'terminated' };
-  return runner;
+  marks: Pick<LiveCompensation, 'isTerminating' | 'isBesideFlow'>,
+): void {
+  const runner = step.newWaitingToken(scope, firstHandlerIn(records) ?? records[0]?.elementId ?? '');
+  runner.compensating = { groups: groupsOfAll(step, runner, records).reverse(), isDetached: true, ...marks };
+  continueCompensation(step, runner);
 }
 
 /** The handlers of a called flow are no elements of the caller, so the call activity stands for them. */
@@ -205,14 +195,14 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
     return;
   }
   const variables = step.compensations.values.variablesOf(record);
-  const result = step.interruptedCalls?.undo(record);
-  if (record.interruptedCallId !== undefined) step.callsInDoubt.forget(record.interruptedCallId);
+  const result = step.interruptedCalls?.resultOf(record);
   const handlerScope = step.newScope(runner, result ? mergeContext(variables, result) : variables, {
     kind: 'handler',
     elementId: record.handlerId,
     parent: scope,
   });
   handlerScope.place = record.place ?? null;
+  step.interruptedCalls?.beginUndo(record, handlerScope);
   step.newToken(handlerScope, record.handlerId, 'entering', null);
 }
 
@@ -250,14 +240,23 @@ function nextGroupIndex(step: Step, runner: LiveToken, groups: CompensationGroup
   }
 }
 
-/** Continues each compensation that may have waited for the outcome of an interrupted call. */
-export function resumeCompensations(step: Step): void {
+/** Continues each compensation that may have waited for an interrupted call. Returns whether any has gone on. */
+export function resumeCompensations(step: Step): boolean {
+  // A call can be settled while its instance is failed.
+  if (step.interruptedCalls === null && step.before.status !== 'failed') return false;
   dropSettledFlows(step);
   const waiting = [...step.tokens.values()].filter(
-    (token) =>
-      token.state === 'waiting' && token.compensating !== null && step.agenda?.itemOf(token.id) === undefined,
+    ({ id, state, compensating, waits }) =>
+      state === 'waiting' &&
+      compensating !== null &&
+      !waits.some(({ kind }) => kind === 'hold') &&
+      step.agenda?.itemOf(id) === undefined,
   );
+  const startedCount = step.compensations.startedIds.length;
   for (const runner of waiting) continueCompensation(step, runner);
+  const hasEnded = ({ id, state }: LiveToken): boolean =>
+    state !== 'waiting' || step.agenda?.itemOf(id) !== undefined;
+  return step.compensations.startedIds.length > startedCount || waiting.some(hasEnded);
 }
 
 /** Lists the interrupted calls that the token has yet to undo. */
@@ -273,13 +272,13 @@ function callOf(step: Step, [run]: CompensationGroup): InterruptedCall | undefin
 /** Drops the calls that need no undoing. Returns the index of the next group, or -1 if none may run now (H4). */
 function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[]): number {
   if (interruptedCallsOf(step, runner).some(({ state }) => state === 'awaited')) return -1;
+  if (awaitsOtherUndo(step, runner)) return -1;
   let newestUnknownId = 0;
   for (const group of groups.splice(0)) {
     const call = callOf(step, group);
     if (call?.state === 'failed') continue;
     groups.push(group);
     if (call === undefined || call.state === 'succeeded') continue;
-    step.interruptedCalls?.set({ ...call, state: 'incident' });
     newestUnknownId = Math.max(newestUnknownId, call.id);
   }
   return groups.findLastIndex(
@@ -287,6 +286,14 @@ function chooseGroup(step: Step, runner: LiveToken, groups: CompensationGroup[])
       (callOf(step, group)?.state ?? 'succeeded') === 'succeeded' &&
       group.every(({ record }) => record.id > newestUnknownId),
   );
+}
+
+function awaitsOtherUndo({ interruptedCalls }: Step, runner: LiveToken): boolean {
+  if (runner.compensating?.isBesideFlow === true) return false;
+  const aroundIds = scopesAround(runner).map(({ id }) => id);
+  const isUndone = ({ undoScopeId, heldScopeId = 0 }: InterruptedCall): boolean =>
+    undoScopeId !== undefined && aroundIds.includes(heldScopeId);
+  return interruptedCalls?.all.some(isUndone) === true;
 }
 
 /** Closes the reopened sub-process scopes in which no compensation handler has yet to run, inner scopes first (H3). */

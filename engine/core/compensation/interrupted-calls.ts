@@ -1,22 +1,38 @@
 /**
- * Keeps track of a call that is interrupted while its work may be under way, so that compensation can undo that work.
+ * Keeps track of a guarded call that is interrupted while its work is under way, or may have been done.
  *
- * I1 The call gets its compensation record at once. The record's handler runs only if the call turns out to have succeeded.
- * I2 A call that nobody has begun is withdrawn and leaves nothing.
+ * I1 A call with undo steps gets its compensation record at once. The record's handler runs only if the call has succeeded.
+ * I2 A call whose work was certainly not done is withdrawn and leaves nothing.
  * I3 A late result is visible to the handler alone, because the process has gone on without it.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext, type Context } from '../../../definitions/data/values/value.ts';
 import { copyResults } from '../calls/call-results.ts';
+import { channelOf } from '../calls/call-target.ts';
+import {
+  callAt,
+  guardOf,
+  hasOwnUndoSteps,
+  isTimeout,
+  requestOf,
+  unsettledCallAt,
+} from '../calls/guarded-calls.ts';
 import { mapOutputs } from '../data/data-mappings.ts';
 import { ownContext, processScopeOf, visibleContext } from '../data/scope-variables.ts';
 import { errorOfAnswer, takeAnswer } from '../data/take-answer.ts';
+import { markedAnswer } from '../secrets/arrivals.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
-import { NeedsParts, NeedsRequests } from '../state/incomplete.ts';
-import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
-import { NOT_BEGUN, type Doubt, type InterruptedCall, type RequestState } from '../state/interrupted-call.ts';
+import { NeedsParts } from '../state/incomplete.ts';
+import { heldScopeOf, InterruptedCallBook } from '../state/interrupted-call-book.ts';
+import {
+  callOfWait,
+  isUnsettled,
+  NOT_BEGUN,
+  type InterruptedCall,
+  type RequestState,
+} from '../state/interrupted-call.ts';
 import {
   isRun,
   keepsReturnedFlow,
@@ -25,143 +41,168 @@ import {
   type LiveScope,
   type LiveToken,
 } from '../state/live-state.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callersUpToHandler, evaluatesResult, finishAt, referTo, storable } from './called-flows.ts';
 import { handlerRecord } from './compensation-records.ts';
+import { isStopped } from './stopped-steps.ts';
 
 /** A service that has accepted a request holds no lock. Its answer is awaited as long as an HTTP response is by default. */
 const ANSWER_WAIT_MS = 30_000;
 
 /**
- * Call this before the waits of the token are withdrawn. It does nothing unless the token waits for an undoable call.
- * @param interrupted the outermost token whose activity ends, or null if only this attempt of the call does
- * @param stateOf gives the state of the request, or null if a service has accepted it
+ * Keeps the call at which the token waits, if a handler can undo it. Call this before the token's waits are withdrawn.
+ * @param interrupted the outermost token whose activity ends
  * @throws NeedsRequests
  */
-export function keepInterruptedCall(
-  step: Step,
-  token: LiveToken,
-  interrupted: LiveToken | null,
-  stateOf = requestOf,
-): void {
-  const wait = token.waits.find((each) => each.kind === 'call');
-  if (wait === undefined || wait.id >= step.before.nextSequence) return;
-  const callers = callersUpToHandler(token);
-  if (callers === null) return;
-  const undone = tokenWithHandler(step, token, interrupted);
-  if (undone === null || wait.kept?.kind === 'error') return;
-  const { id, elementId, idempotencyKey, channel, requestChannel, aliases, kept } = wait;
-  const request = stateOf(step, idempotencyKey) ?? acceptedRequest(step, token);
-  const { busyUntilMs } = request;
-  if (busyUntilMs === null && kept === undefined && !isOutcomeUnknown(request)) {
-    noteSkipped(step, token.scope, wait, request);
-    return;
-  }
-  const call: InterruptedCall = {
-    id,
-    state: 'awaited',
-    scopeId: processScopeOf((callers.at(-1) ?? token).scope).id,
-    elementId,
-    idempotencyKey,
-    channel,
-    requestChannel,
-    aliases,
-    ...keptForResult(step, token, callers),
-    timer: null,
-  };
-  step.interruptedCalls ??= new InterruptedCallBook(step.before);
-  addRecord(step, undone, id);
-  if (kept !== undefined) takeLateResult(step, call, kept.message);
-  else if (busyUntilMs === null) settleWithoutResult(step, call, request);
-  else {
-    if (step.callsInDoubt.isInDoubt(step.context, wait)) step.leaveInDoubt(wait);
-    step.satisfyWait(wait);
-    awaitReport(step, call, busyUntilMs);
-  }
+export function keepUndoableCall(step: Step, token: LiveToken, interrupted: LiveToken): void {
+  const undone = callAt(token) === undefined || step.abandonsCalls ? null : undoOf(step, token, interrupted);
+  const wait = undone === null ? undefined : unsettledCallAt(step, token);
+  if (wait !== undefined) keepCall(step, token, wait, undone);
+}
+
+/** Keeps any other guarded call of a token that is being removed. @throws NeedsRequests */
+export function keepCallWithoutUndo(step: Step, token: LiveToken): void {
+  const wait = unsettledCallAt(step, token);
+  if (wait === undefined) keepStoppedCall(step, token);
+  else if (step.abandonsCalls) noteAbandoned(step, token.scope, wait);
+  // An undo step that is cut short has an incident already (interrupted-undo.ts).
+  else if (
+    !step.compensations.stopped.some(({ incidents }) => incidents.some(({ call }) => call.id === wait.id))
+  )
+    keepCall(step, token, wait, null);
 }
 
 /**
- * Does the same for an attempt under `q:retry` whose own failure this turn settles, so that no report can follow.
- * @param doubt what a registered function has reported. The row of a delivery has its own.
+ * Keeps a call with undo steps whose own timeout or failure ends this attempt.
+ * @param failure what is known of a failure that this turn settles, so that no report can follow
  * @throws NeedsRequests
  */
-export function keepFailedAttempt(step: Step, token: LiveToken, doubt: Doubt | undefined): void {
-  keepInterruptedCall(step, token, null, (_, key) => {
-    const row = requestOf(step, key) ?? NOT_BEGUN;
-    return { ...NOT_BEGUN, doubt: row.isInDoubt ? 'unanswered' : (doubt ?? row.doubt ?? null) };
-  });
+export function keepEndedAttempt(step: Step, token: LiveToken, failure?: Partial<RequestState>): void {
+  const wait = callAt(token);
+  if (wait === undefined || wait.kept !== undefined) return;
+  if (!hasOwnUndoSteps(token)) return;
+  const row = requestOf(step, wait.idempotencyKey);
+  const request = failure ? settled(row ?? NOT_BEGUN, failure) : (row ?? acceptedRequest(step, token));
+  if (request.busyUntilMs !== null || request.isInDoubt)
+    keepCall(step, token, wait, undoOf(step, token, null), request);
+}
+
+/** The row still looks as if its attempt were running. */
+export function settled(row: RequestState, failure: Partial<RequestState>): RequestState {
+  return {
+    busyUntilMs: null,
+    isInDoubt: row.isInDoubt || failure.isInDoubt === true,
+    hasResultAfterStop: row.hasResultAfterStop === true || failure.hasResultAfterStop === true,
+  };
+}
+
+function keepCall(
+  step: Step,
+  token: LiveToken,
+  wait: WaitOf<'call'>,
+  undone: Undone | null,
+  request = requestOf(step, wait.idempotencyKey) ?? acceptedRequest(step, token),
+): void {
+  const callers = undone?.callers ?? [];
+  const call: InterruptedCall = {
+    ...newCall(step, token, wait),
+    scopeId: processScopeOf((callers.at(-1) ?? token).scope).id,
+    ...(undone === null ? keptForThrows(token) : keptForResult(step, token, callers)),
+  };
+  if (undone !== null) addRecord(step, undone, wait.id);
+  const { kept } = wait;
+  if (kept?.kind === 'result') takeLateResult(step, call, kept.message);
+  else if (kept !== undefined) settleCall(step, call, 'incident');
+  else if (request.busyUntilMs === null) settleWithoutResult(step, call, request);
+  else {
+    step.satisfyWait(wait);
+    awaitReport(step, call, request.busyUntilMs);
+  }
+}
+
+function newCall(step: Step, { scope }: LiveToken, wait: WaitOf<'call'>): InterruptedCall {
+  step.interruptedCalls ??= new InterruptedCallBook(step.before);
+  // The call may outlast the scope of its process.
+  referTo(step, scope);
+  return { ...callOfWait(processScopeOf(scope).id, wait), heldScopeId: heldScopeOf(scope).id };
+}
+
+/** An event that takes a process past a call which has failed after its answer finds the work done (P3 in stopped-steps.ts). */
+function keepStoppedCall(step: Step, token: LiveToken): void {
+  const { id, scope, elementId, callKey: idempotencyKey, state, phase } = token;
+  if (idempotencyKey === null || state !== 'failed' || phase !== 'completing') return;
+  if (step.compensations.cause === 'operator' || step.root.isCancelling) return;
+  const channel = channelOf(scope.graph.node(elementId));
+  if (channel === null || guardOf(step, token, { requestChannel: channel }) !== 'channel') return;
+  if (callersUpToHandler(token) !== null || !isStopped(step, token)) return;
+  const request = { channel, requestChannel: channel, idempotencyKey, aliases: [], attempt: 1 };
+  const call = newCall(step, token, { kind: 'call', id, tokenId: id, elementId, ...request });
+  settleCall(step, { ...call, lacksUndo: true }, 'succeeded');
+}
+
+export function noteAbandoned(
+  step: Step,
+  scope: LiveScope,
+  { elementId, idempotencyKey }: Pick<InterruptedCall, 'elementId' | 'idempotencyKey'>,
+): void {
+  step.historyIn(scope, 'callAbandoned', elementId, { idempotencyKey });
+}
+
+/** Makes the instance's end give up every call that is unsettled, and names those that were interrupted before. */
+export function abandonCalls(step: Step): void {
+  step.abandonsCalls = true;
+  for (const call of step.interruptedCalls?.all.filter(isUnsettled) ?? []) {
+    noteAbandoned(step, scopeOfCall(step, call), call);
+    // An undo step that is cut short has an incident of its own (interrupted-undo.ts).
+    const handler = step.scopes.get(call.undoScopeId ?? -1);
+    if (handler !== undefined) step.interruptedCalls?.endUndo(handler);
+  }
 }
 
 /** Settles an awaited call whose request has ended without a result. */
 export function settleWithoutResult(step: Step, call: InterruptedCall, request: RequestState): void {
-  if (request.doubt === 'result-after-stop') settleDoubtful(step, call);
-  else if (isOutcomeUnknown(request)) settleCall(step, call, 'unknown');
-  else {
-    settleCall(step, call, 'failed');
-    noteSkipped(step, scopeOfCall(step, call), call, request);
-  }
+  if (request.hasResultAfterStop === true) settleDoubtful(step, call);
+  else settleCall(step, call, request.isInDoubt ? 'incident' : 'failed');
 }
 
-function isOutcomeUnknown({ isInDoubt, doubt }: RequestState): boolean {
-  return isInDoubt || doubt === 'unanswered';
-}
-
-/** A doubt that is too weak to hold up compensation still leaves a trace. */
-function noteSkipped(
-  step: Step,
-  scope: LiveScope,
-  { elementId, idempotencyKey }: Pick<InterruptedCall, 'elementId' | 'idempotencyKey'>,
-  { doubt = null }: RequestState,
-): void {
-  if (doubt !== null) step.historyIn(scope, 'undoSkipped', elementId, { idempotencyKey, doubt });
-}
-
-/**
- * Returns the state of a call's request, or null if it has been delivered to a service that responds later.
- * @throws NeedsRequests
- */
-export function requestOf({ context }: Step, idempotencyKey: string): RequestState | null {
-  const request = context.requestOf === undefined ? NOT_BEGUN : context.requestOf(idempotencyKey);
-  if (request === undefined) throw new NeedsRequests();
-  return request;
-}
-
-function isCallTimeout(wait: Wait): boolean {
-  return wait.kind === 'timer' && wait.purpose === 'call-timeout';
-}
-
-/** Returns the state of a request that a remote service has accepted. Its response is awaited unless the call has timed out. */
+/** Returns the state of a request that a remote service has accepted. Its response is awaited unless that has been given up. */
 function acceptedRequest({ context }: Step, { scope, elementId, waits }: LiveToken): RequestState {
   const node = scope.graph.node(elementId);
-  const hasTimedOut = 'timeoutMs' in node && node.timeoutMs !== null && !waits.some(isCallTimeout);
-  return { busyUntilMs: hasTimedOut ? null : context.nowMs + ANSWER_WAIT_MS, isInDoubt: true };
+  const hasTimedOut = 'timeoutMs' in node && node.timeoutMs !== null && !waits.some(isTimeout);
+  const isGivenUp = hasTimedOut || waits.some((wait) => wait.kind === 'call' && wait.incident !== undefined);
+  return { busyUntilMs: isGivenUp ? null : context.nowMs + ANSWER_WAIT_MS, isInDoubt: true };
 }
 
 interface Undone {
   readonly token: LiveToken;
   readonly handlerId: string;
+  readonly callers: readonly LiveToken[];
+}
+
+/** @param interrupted the outermost token whose activity ends, or null if only this attempt of the call does */
+function undoOf(step: Step, token: LiveToken, interrupted: LiveToken | null): Undone | null {
+  const callers = callersUpToHandler(token);
+  const found = callers && tokenWithHandler(step, token, interrupted);
+  return found && { ...found, callers };
 }
 
 /** Finds the compensation handler on or around a call. Returns null if it covers other work too, which it would undo twice or early. */
-function tokenWithHandler(step: Step, token: LiveToken, interrupted: LiveToken | null): Undone | null {
+function tokenWithHandler(
+  step: Step,
+  token: LiveToken,
+  interrupted: LiveToken | null,
+): Omit<Undone, 'callers'> | null {
   const { scope, elementId } = token;
   const handlerId = scope.graph.facts(elementId).compensationHandlerId;
   if (handlerId !== null) return { token, handlerId };
   if (token === interrupted || scope.owner === null || scope.tokens.size > 1) return null;
   if (step.compensations.inScope(scope.id).length > 0) return null;
-  if (interrupted === null && !isRun(token) && !hasOnlyOneStep(scope)) return null;
   return tokenWithHandler(step, scope.owner, interrupted);
 }
 
-function hasOnlyOneStep({ graph, elementId, called }: LiveScope): boolean {
-  const holder = called === undefined ? graph.node(elementId) : graph.process;
-  const inside = 'children' in holder ? holder.children.map((id) => graph.node(id)) : [];
-  return inside.filter(({ kind }) => kind !== 'startEvent' && kind !== 'endEvent').length === 1;
-}
-
 function addRecord(step: Step, { token, handlerId }: Undone, interruptedCallId: number): void {
-  const record = { interruptedCallId, ...handlerRecord(step, token, handlerId) };
+  const record = { interruptedCallId, ...handlerRecord(step, token, handlerId, interruptedCallId) };
   const owner = isRun(token) ? token.scope.owner : null;
   const ofRun = owner && {
     scopeId: owner.scope.id,
@@ -169,6 +210,14 @@ function addRecord(step: Step, { token, handlerId }: Undone, interruptedCallId: 
     variables: ownContext(token.scope),
   };
   step.compensations.add({ ...record, ...ofRun });
+}
+
+/** Without undo steps, only `throws` reads a late result, to tell whether the work was done. */
+function keptForThrows({ scope, elementId }: LiveToken): Pick<InterruptedCall, 'variables' | 'lacksUndo'> {
+  const node = scope.graph.node(elementId);
+  if (!('throws' in node) || node.throws.length === 0) return { variables: {}, lacksUndo: true };
+  const isOfRoot = processScopeOf(scope).parent === null;
+  return { variables: storable(scope, isOfRoot ? localsOf(scope) : visibleContext(scope)), lacksUndo: true };
 }
 
 /** Returns what is needed to evaluate a late result when the scopes between the call and its handler have gone. */
@@ -195,7 +244,7 @@ function keptForResult(
   };
 }
 
-function localsOf(scope: LiveScope): Context {
+export function localsOf(scope: LiveScope): Context {
   if (scope.parent === null || scope.kind === 'called') return {};
   return mergeContext(localsOf(scope.parent), scope.variables);
 }
@@ -210,7 +259,7 @@ export function awaitReport(step: Step, call: InterruptedCall, dueAtMs: number):
   });
 }
 
-const EVENTS = { succeeded: 'lateSuccess', failed: 'lateFailure', unknown: 'outcomeUnknown' } as const;
+const EVENTS = { succeeded: 'lateSuccess', failed: 'lateFailure', incident: 'outcomeUnknown' } as const;
 
 export function settleCall(
   step: Step,
@@ -219,22 +268,23 @@ export function settleCall(
   result: Context = {},
 ): void {
   const { id: interruptedCallId, elementId, idempotencyKey } = call;
+  const isUnknown = state === 'incident';
   // An open incident stays open until the outcome is known.
-  if (state === 'unknown' && call.state !== 'awaited') return;
+  if (isUnknown && call.state !== 'awaited') return;
   step.interruptedCalls?.set({
     ...call,
     state,
     timer: null,
-    variables: state === 'unknown' ? call.variables : result,
-    ...(call.callers && state !== 'unknown' && { callers: [] }),
+    variables: isUnknown ? call.variables : result,
+    ...(call.callers && !isUnknown && { callers: [] }),
   });
-  if (state === 'failed') step.callsInDoubt.forget(call.id);
   step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
+  if (state === 'succeeded' && call.lacksUndo === true) step.interruptedCalls?.loseUndo(call.id);
 }
 
 function settleDoubtful(step: Step, call: InterruptedCall): void {
   const doubtful = { ...call, hasDoubtfulResult: true } as const;
-  if (call.state === 'awaited') settleCall(step, doubtful, 'unknown');
+  if (call.state === 'awaited') settleCall(step, doubtful, 'incident');
   else step.interruptedCalls?.set(doubtful);
 }
 
@@ -264,7 +314,7 @@ export function variablesOfResult(
   const node = token.scope.graph.node(call.elementId);
   if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
     throw new InvariantError(`${call.elementId} makes no call`);
-  token.message = message;
+  token.message = markedAnswer(step, token.scope, node, call, message);
   takeAnswer(step, token, node, message.payload);
   const names = underlay(token.scope, mergeContext(scopeOfCall(step, call).variables, call.variables));
   if (errorOfAnswer(step, token, node) !== undefined) return null;

@@ -2,7 +2,7 @@
  * Keeps a called flow without `inputs` that its caller has interrupted, for as long as one of its interrupted calls may have to be undone.
  *
  * The flow stays as a `called` scope in the root, with its variables and the records of those calls, but without a token or an
- * owner. No throw event of its callers reaches it. It gets an owner again when the instance would end (H5 in compensation.ts).
+ * owner. No throw event of its callers reaches it. A late success is taken out of it, and undone at once (late-successes.ts).
  */
 import { ownContext } from '../data/scope-variables.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -11,7 +11,7 @@ import type { Step } from '../state/step.ts';
 import { splitRecords } from './compensation-records.ts';
 
 /** Removes and returns the scope's records of interrupted calls that have succeeded, or still may. */
-export function takeLateRecords(step: Step, { id }: LiveScope): readonly CompensationRecord[] {
+function takeLateRecords(step: Step, { id }: LiveScope): readonly CompensationRecord[] {
   const { taken, left } = splitLate(step, step.compensations.take(id, null));
   for (const record of left) step.compensations.add(record);
   return taken;
@@ -43,7 +43,7 @@ export function keepInterruptedFlow(step: Step, scope: LiveScope): void {
 }
 
 /** Returns the id of the root's call activity that led to the scope. */
-function outermostCallOf(from: LiveScope): string {
+export function outermostCallOf(from: LiveScope): string {
   let { elementId } = from;
   for (let scope = from.parent; scope !== null; scope = scope.parent)
     if (scope.kind === 'called') elementId = scope.elementId;

@@ -19,7 +19,8 @@ import { withInnerRecords } from '../state/long-lists.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { unstartedHandlers } from './compensation-records.ts';
-import { isStuck, stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
+import { isStuck } from './running-undo.ts';
+import { stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
 
 /** Call this for each token that is interrupted, before its scopes and waits are removed. @throws NeedsRequests */
 export function noteInterruptedUndo(step: Step, token: LiveToken): void {

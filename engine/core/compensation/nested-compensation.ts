@@ -26,6 +26,7 @@ import { isUndoneByCaller, takeFromRunningFlows, wrapFlow } from './called-flows
 import {
   activated,
   handlerRecord,
+  keepOnlyFlows,
   keptBesideHandler,
   keptOfRun,
   recordsOfFlows,
@@ -33,7 +34,7 @@ import {
   takeRecords,
   unstartedHandlers,
 } from './compensation-records.ts';
-import { keepInterruptedCall } from './interrupted-calls.ts';
+import { keepUndoableCall } from './interrupted-calls.ts';
 import { keepInterruptedFlow } from './interrupted-flows.ts';
 import { owedHandlersIn, owedRecord } from './stopped-steps.ts';
 
@@ -107,7 +108,8 @@ function keepRecordsInside(
   if (!keepsAll && !holdsFlow(step, token)) return;
   prepareInterruption(step, token);
   const records = takeFromToken(step, token, null);
-  for (const record of keepsAll ? records : recordsOfFlows(records)) step.compensations.add(record);
+  for (const record of keepsAll ? records : keepOnlyFlows(step, token, records))
+    step.compensations.add(record);
 }
 
 /** Tells whether a flow with `inputs` runs or is being undone inside the activity, or has left records there. */
@@ -206,7 +208,7 @@ function partition(records: Records, activityId: string | null): { taken: Record
 
 /** Adds the compensation records that are still missing for the work of tokens that are about to be removed. */
 function prepareInterruption(step: Step, token: LiveToken, outermost = token): void {
-  keepInterruptedCall(step, token, outermost);
+  keepUndoableCall(step, token, outermost);
   if (token.compensating !== null) returnUnstarted(step, token);
   const { elementId, scope } = token;
   const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);

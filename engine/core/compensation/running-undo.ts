@@ -6,11 +6,12 @@
  * R3 A handler that is stuck stays behind and is interrupted, so that it does not hold up the others.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { requestOf } from '../calls/guarded-calls.ts';
 import { ownContext } from '../data/scope-variables.ts';
-import { addChild, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { addChild, isSuspended, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { isStuck, tokensWithin } from './undo-steps.ts';
+import { tokensWithin } from './undo-steps.ts';
 
 export interface RunningUndo {
   /** The element of the instance's own process at which the first of these compensations ran. */
@@ -91,4 +92,15 @@ function reopenCopy(step: Step, runner: LiveToken, scope: LiveScope, parent: Liv
       ? ({ kind: 'called', called: { graph, deploymentId, isInstance: false } } as const)
       : ({ kind: 'restored' } as const);
   return step.newScope(runner, ownContext(scope), { elementId, parent, ...kind });
+}
+
+/** Whether the token has failed, or its request is out of attempts. @throws NeedsRequests */
+export function isStuck(step: Step, { state, waits }: LiveToken): boolean {
+  if (state === 'failed' || waits.some(isSuspended)) return true;
+  return waits.some(
+    (wait) =>
+      wait.kind === 'call' &&
+      wait.id < step.before.nextSequence &&
+      requestOf(step, wait.idempotencyKey)?.isTerminal === true,
+  );
 }

@@ -14,7 +14,7 @@ import { mapOutputs } from '../data/data-mappings.ts';
 import { ownContext, processScopeOf } from '../data/scope-variables.ts';
 import { isErrorAnswer } from '../data/take-answer.ts';
 import { unlessItFails } from '../state/element-failure.ts';
-import { InterruptedCallBook } from '../state/interrupted-call-book.ts';
+import { heldScopeOf, InterruptedCallBook } from '../state/interrupted-call-book.ts';
 import { isFlowWithInputs, isRun, type LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
@@ -56,7 +56,7 @@ function workingInside({ childScopes, compensating }: LiveToken): readonly LiveT
 }
 
 /** A token that leaves has its outputs and its record, and so has an activity whose runs have ended. */
-function hasYetToComplete(token: LiveToken): boolean {
+export function hasYetToComplete(token: LiveToken): boolean {
   const node = token.scope.graph.node(token.elementId);
   return token.phase !== 'leaving' && isActivity(node) && (isRun(token) || !hasFrames(node));
 }
@@ -128,6 +128,7 @@ function keepAsLateResult(step: Step, { token, path }: OwedHandler): number | nu
     id,
     state: 'succeeded',
     scopeId: process.id,
+    heldScopeId: heldScopeOf(token.scope).id,
     elementId,
     idempotencyKey: callKey ?? `${step.context.instanceId}:step-${id}`,
     channel,

@@ -11,7 +11,8 @@ import { hasUndoWork } from '../state/overwrites.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { handlersIn, unstartedHandlers } from './compensation-records.ts';
-import { isStuck, tokensWithin, undoStepIds } from './undo-steps.ts';
+import { isStuck } from './running-undo.ts';
+import { tokensWithin, undoStepIds } from './undo-steps.ts';
 
 /**
  * Call this after a command has set the variables as seen from `scope`.

@@ -1,10 +1,8 @@
-/** Finds the steps of a compensation handler as an operator knows them, and tells which of them need a repair. */
+/** Finds the steps of a compensation handler as an operator knows them. */
 import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
-import type { Graph } from '../state/graph.ts';
-import { isSuspended, type LiveScope, type LiveToken } from '../state/live-state.ts';
-import type { Step } from '../state/step.ts';
-import { compensationHandlerIn } from './compensation-records.ts';
-import { requestOf } from './interrupted-calls.ts';
+import type { EventHandler, Graph } from '../state/graph.ts';
+import { isUndoScope } from '../state/interrupted-call-book.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 
 /** A message names so many different steps, and counts the rest. It is a guess at what a person reads. */
 const MAX_NAMED_STEPS = 50;
@@ -64,17 +62,11 @@ export function tokensWithin({ tokens }: LiveScope): readonly LiveToken[] {
 
 /** Returns the innermost scope around the token in which something is being undone, or null. */
 export function undoScopeOf({ scope }: LiveToken): LiveScope | null {
-  if (scope.kind === 'handler' || scope.kind === 'restored') return scope;
+  if (isUndoScope(scope)) return scope;
   return scope.owner && undoScopeOf(scope.owner);
 }
 
-/** Whether the token has failed, or its request is out of attempts. @throws NeedsRequests */
-export function isStuck(step: Step, { state, waits }: LiveToken): boolean {
-  if (state === 'failed' || waits.some(isSuspended)) return true;
-  return waits.some(
-    (wait) =>
-      wait.kind === 'call' &&
-      wait.id < step.before.nextSequence &&
-      requestOf(step, wait.idempotencyKey)?.isTerminal === true,
-  );
+/** Finds the event sub-process with a compensation start event among a scope's handlers. */
+export function compensationHandlerIn(handlers: readonly EventHandler[]): EventHandler | undefined {
+  return handlers.find(({ start }) => start.triggers.some(({ kind }) => kind === 'compensation'));
 }

@@ -4,6 +4,8 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../definitions/model/messaging.ts';
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
+import { causeIn, markOfVariable } from '../secrets/scope-marks.ts';
+import { causeOf } from '../secrets/site-marks.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -82,7 +84,9 @@ export function evaluateAliases(
         `the correlation key of the message ${name} is null`,
       );
     }
-    const known = result.kind === 'text' ? { name, value: result.text } : registeredLast(step, name);
+    const secrecy = causeOf(site, expression) === null ? null : ({ isSecret: true } as const);
+    const known =
+      result.kind === 'text' ? { name, value: result.text, ...secrecy } : registeredLast(step, name);
     if (known !== undefined) values.push(known);
   }
   return values;
@@ -94,8 +98,7 @@ function strictKey(value: Value): AliasText {
 }
 
 function registeredLast(step: Step, name: string): AliasValue | undefined {
-  const last = step.aliases.findLast((alias) => alias.name === name);
-  return last && { name, value: last.value };
+  return step.aliases.findLast((alias) => alias.name === name);
 }
 
 /**
@@ -121,9 +124,13 @@ export function registerAliases(
         `the alias ${name} is unique and another instance has its value`,
       );
     }
-    step.aliases.push({ name, value });
-    step.effects.push({ kind: 'aliasSet', deploymentId, name, value, isUnique, onConflict, elementId });
+    step.aliases.push(alias);
+    step.effects.push({ kind: 'aliasSet', deploymentId, ...alias, isUnique, onConflict, elementId });
   }
+}
+
+export function isBusinessKeyHidden(scope: LiveScope): boolean {
+  return causeIn(scope, markOfVariable(scope, BUSINESS_KEY)) !== null;
 }
 
 /** Registers the business key as an alias, for an instance that skips the start event which would otherwise do so. */
@@ -136,6 +143,6 @@ export function registerBusinessKey(step: Step): void {
     step.root,
     step.root.elementId,
     [definition],
-    [{ name: BUSINESS_KEY, value: key.text }],
+    [{ name: BUSINESS_KEY, value: key.text, ...(isBusinessKeyHidden(step.root) && { isSecret: true }) }],
   );
 }

@@ -40,16 +40,12 @@ export interface Author {
   sent(value: Value): Value;
 }
 
-/** @param sentValues receives each value that leaves, before it is encoded */
-export function authorAt(step: Step, scope: LiveScope, sentValues?: Set<Value>): Author {
+export function authorAt(step: Step, scope: LiveScope): Author {
   const site = siteOf(scope, (step.running ?? scope).elementId);
   return {
     isOfOtherEngine: scope.graph.rules.isOfOtherEngine,
     evaluate: (expression, find) => evaluateOver(step, site, expression, find),
-    sent: (value) => {
-      sentValues?.add(value);
-      return sentValue(step, site, value);
-    },
+    sent: (value) => sentValue(step, site, value),
   };
 }
 

@@ -4,16 +4,18 @@
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import {
+  isActivity,
   type Activity,
   type DataMapping,
   type LoopDefinition,
-  isActivity,
 } from '../../../definitions/model/model.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { outputMappingsOf } from '../../../definitions/model/variables/reads-and-writes.ts';
+import { markPath } from '../secrets/scope-marks.ts';
+import { markOf } from '../secrets/site-marks.ts';
 import { readStore, writeStore } from '../semantics/store-records.ts';
 import { unlessItFails } from '../state/element-failure.ts';
-import { type LiveToken, isRun } from '../state/live-state.ts';
+import { isRun, type LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
@@ -170,10 +172,14 @@ function runMapping(
   { from, to }: DataMapping,
   write: (path: readonly string[], value: Value) => void,
 ): void {
-  const value =
+  const { value, mark } =
     from.kind === 'expression'
-      ? evaluateCopy(step, token, from.expression)
+      ? { value: evaluateCopy(step, token, from.expression), mark: markOf(token, from.expression) }
       : readStore(step, token, from.store);
-  if (to.kind === 'variable') write(to.path, value);
-  else writeStore(step, token, to.store, value);
+  if (to.kind === 'store') {
+    writeStore(step, token, to.store, value, mark);
+    return;
+  }
+  markPath(token.scope, to.path, mark);
+  write(to.path, value);
 }

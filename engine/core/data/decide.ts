@@ -12,14 +12,19 @@ import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { bindingAt, textAt, whichIsMissing } from '../calls/call-binding.ts';
-import { noteCutsOfDecision } from '../hiding/computed/cut-secrets.ts';
-import { quotable } from '../hiding/secret-texts.ts';
+import { markReceiver } from '../secrets/arrivals.ts';
+import { markOfDecision } from '../secrets/expression-marks.ts';
+import { CLEAN, hiddenBy } from '../secrets/mark.ts';
+import { withheldText } from '../secrets/masking.ts';
+import { causeIn } from '../secrets/scope-marks.ts';
+import { quotable, readerWithParams } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { recordDecision, type EvaluatedDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
 import { lookUp } from './scope-variables.ts';
+import { receiverOfAnswer } from './take-answer.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
 type FoundDecision = Pick<EvaluatedDecision, 'decision' | 'deploymentId'>;
@@ -43,8 +48,8 @@ export function calledDecision(
   if (typeof binding === 'string' && own !== null)
     return { decision: own, deploymentId: token.scope.deploymentId };
   const [shownId, missing] = [
-    quotable(step, token, call.decisionId, id),
-    whichIsMissing(step, token, call.binding, binding),
+    quotable(token, call.decisionId, id),
+    whichIsMissing(token, call.binding, binding),
   ];
   throw new ElementFailure(code, `${token.elementId} calls the decision ${shownId}${missing}`);
 }
@@ -71,12 +76,29 @@ export function decide(
   let result: Value | undefined;
   const { rules } = token.scope.graph;
   const failures = new Failures(stopsAtFailures(rules));
+  const reader = token.scope.writes.marks && readerWithParams(token, node.params, Object.fromEntries(given));
   try {
-    const value = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
-    noteCutsOfDecision(step, token, decision, { readNames, lookup }, value);
-    return (result = value);
+    result = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
+    return result;
+  } catch (error) {
+    const cause = reader && hiddenBy(markOfDecision(decision, readNames, reader));
+    if (cause === null || !(error instanceof ElementFailure)) throw error;
+    // The problem names the rules that have matched, which tell of the inputs.
+    throw new ElementFailure(
+      error.code,
+      `the decision ${decision.name} has no result: ${withheldText(cause)}`,
+      error.message,
+    );
   } finally {
-    recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });
+    const mark = reader === null ? CLEAN : markOfDecision(decision, readNames, reader);
+    const ofResult = markReceiver(
+      token.scope,
+      receiverOfAnswer(node, { payload: result ?? null }),
+      result ?? null,
+      mark,
+    );
+    const withheld = causeIn(token.scope, mark) ?? causeIn(token.scope, ofResult, result);
+    recordDecision(step, token, node, { decision, deploymentId, lookup, reader, withheld, steps, result });
   }
 }
 

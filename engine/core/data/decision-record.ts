@@ -8,13 +8,14 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
-import { expressionText } from '../../../definitions/dmn/model-parts.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import type { Reader } from '../secrets/expression-marks.ts';
+import { CLEAN } from '../secrets/mark.ts';
+import { shownValue } from '../secrets/scope-marks.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { DecisionAudit } from './audit.ts';
 
 /** A loop may evaluate thousands of decisions in one turn, and only this many are recorded. The number is a guess. */
 const MAX_RECORDS_PER_TURN = 100;
@@ -22,16 +23,15 @@ const MAX_RECORDS_PER_TURN = 100;
 const MAX_VALUE_SIZE = 1_000;
 const NODE_SIZE = 8;
 
-/** Matches calls of the FEEL functions that read a value's properties without naming them (see sensitive-names.ts). */
-const READS_ANY_PROPERTY = /string\(|getentries\(|getvalue\(|tojson\(/;
-
 export interface EvaluatedDecision {
   readonly decision: Decision;
   /** The deployment that has the decision. */
   readonly deploymentId: string;
   readonly lookup: (name: string) => Value | undefined;
-  /** The names that the evaluation has looked up. */
-  readonly readNames: ReadonlySet<string>;
+  /** This is null in an instance without marks. */
+  readonly reader: Reader | null;
+  /** The decision has read or given something that is hidden for this cause. */
+  readonly withheld: string | null;
   readonly steps: readonly DecisionStep[];
   /** The decision's result, or undefined if the evaluation failed. */
   readonly result: Value | undefined;
@@ -44,11 +44,9 @@ export function recordDecision(
   evaluated: EvaluatedDecision,
 ): void {
   if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
-  const { decision, deploymentId, result } = evaluated;
+  const { decision, deploymentId, result, reader, withheld } = evaluated;
   const inputs = decision.inputs.map(({ name }) => ({ name, value: evaluated.lookup(name) ?? null }));
   const steps = evaluated.steps.map(stepRecord);
-  const audit = DecisionAudit.at(token.scope, node.params);
-  const withheld = audit && reasonToWithhold(audit, node, evaluated, steps);
   step.historyOf(
     token.scope,
     'decided',
@@ -57,34 +55,12 @@ export function recordDecision(
     {
       inputs: inputs.map(({ name, value }) => ({
         name,
-        value: recordedValue(audit ? audit.shown(name, value) : value),
+        value: recordedValue(reader ? shownValue(token.scope, value, reader.read(name).mark) : value),
       })),
-      steps: withheld === null ? steps : [],
+      steps: withheld === null ? shownValue(token.scope, steps, CLEAN) : [],
       value: withheld === null ? recordedValue(result ?? null) : { withheld },
     },
   );
-}
-
-/** Returns a sensitive variable that the decision may have read or produced, or null if there is none. */
-function reasonToWithhold(
-  audit: DecisionAudit,
-  { outputVariable }: ServiceTask,
-  { decision, lookup, readNames, result = null }: EvaluatedDecision,
-  steps: readonly Context[],
-): string | null {
-  let reason = audit.foundIn(outputVariable, result);
-  for (const step of steps) reason ??= audit.foundIn(null, Object.values(step));
-  for (const name of readNames) {
-    const value = lookup(name) ?? null;
-    reason ??= audit.wholly(name, value);
-    // An input with a sensitive property gives nothing away while no expression can reach that property.
-    const inside = audit.foundIn(null, value);
-    if (inside === null) continue;
-    const text = expressionText(decision.sources);
-    const isNamed = (each: string): boolean => text.includes(each.toLowerCase().replace(/\s+/g, ''));
-    if (READS_ANY_PROPERTY.test(text) || [...audit.names].some(isNamed)) reason ??= inside;
-  }
-  return reason;
 }
 
 function stepRecord({ key, inputs, hits, value }: DecisionStep): Context {

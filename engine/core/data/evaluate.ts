@@ -5,7 +5,6 @@ import { ownProperty, Temporal, type Context, type Value } from '../../../defini
 import {
   ALL_VARIABLES,
   TurnBudgetError,
-  type CallObserver,
   type CompiledExpression,
   type VariableLookup,
   type Warning,
@@ -18,8 +17,6 @@ import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { expressionsIn } from '../../../definitions/model/variables/variable-reads.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullCauseOf, reportNullCondition } from '../conditions/null-conditions.ts';
-import { CallResults } from '../hiding/computed/computed-parts.ts';
-import { noteCutsOfExpression } from '../hiding/computed/cut-secrets.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -96,11 +93,7 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
 
 /** Evaluates an expression whose data may come later, so that it gives null where `evaluate` would fail. @throws ElementFailure */
 export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
-  const find = lookupAt(step, site, undefined);
-  const calls = callResultsAt(site);
-  const value = compute(step, expression, find, undefined, undefined, calls?.note);
-  noteCutsOfExpression(step, site, expression, find, value, calls);
-  return value;
+  return compute(step, expression, lookupAt(step, site, undefined));
 }
 
 /** Fails a step before its first effect if a later part of it cannot be computed, so that a retry repeats no effect. @throws ElementFailure */
@@ -132,15 +125,9 @@ export function evaluateOver(
   find: VariableLookup,
 ): Value {
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
-  const calls = callResultsAt(site);
-  const value = compute(step, expression, find, undefined, failures, calls?.note);
+  const value = compute(step, expression, find, undefined, failures);
   toleratedCause(expression, failures);
-  noteCutsOfExpression(step, site, expression, find, value, calls);
   return value;
-}
-
-function callResultsAt({ scope }: Site): CallResults | null {
-  return scope.writes.hasSecrets ? new CallResults() : null;
 }
 
 /** Explains the first failure, or returns null if there was none. @throws ElementFailure if it is fatal */
@@ -169,11 +156,10 @@ function compute(
   find: VariableLookup,
   onWarning?: (warning: Warning) => void,
   failures?: Failures,
-  onCall?: CallObserver,
 ): Value {
   let value: Value;
   try {
-    value = expression.evaluate(find, step.budget, onWarning, failures, onCall);
+    value = expression.evaluate(find, step.budget, onWarning, failures);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw new ElementFailure(

@@ -32,6 +32,7 @@ export function keptMessage(step: Step, token: LiveToken): InboundMessage | null
     headers: read.has('header') ? message.headers : {},
     event: read.has('event') ? message.event : {},
     messageType: null,
+    ...(message.secrets && { secrets: message.secrets }),
     ...(lost && { lost }),
   };
 }

@@ -17,6 +17,9 @@ import {
   type Value,
 } from '../../../definitions/data/values/value.ts';
 import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { markOfExpression, type Marked } from '../secrets/expression-marks.ts';
+import { markOfVariable, markOfVariables, markPath } from '../secrets/scope-marks.ts';
+import { readerAt } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -51,6 +54,11 @@ export function mappedVariables(
     if (from.kind === 'store' || to.kind === 'store') return null;
     const [name = '', ...path] = to.path;
     const value = mapped(scope, () => evaluateOver(step, token, from.expression, find));
+    if (scope.writes.marks !== null) {
+      const own = (each: string): Marked | undefined =>
+        Object.hasOwn(seen, each) ? { mark: markOfVariable(scope, each), value: seen[each] } : undefined;
+      markPath(scope, to.path, markOfExpression(from.expression, readerAt(token, own)));
+    }
     const merged = withPath(scope, find(name), path, value);
     setProperty(seen, name, merged);
     const result = direction === 'output' ? merged : withPath(scope, ownProperty(results, name), path, value);
@@ -103,7 +111,10 @@ export function writeHeldPayload(token: LiveToken): void {
 
 /** A snapshot has no place for a held payload, so a token that fails leaves it in a variable for the retry. */
 export function savePayload(token: LiveToken): void {
-  if (token.heldPayload !== null) define(token.scope, savedName(token), token.heldPayload);
+  const { scope, heldPayload: payload } = token;
+  if (payload === null) return;
+  markPath(scope, [savedName(token)], markOfVariables(scope, payload));
+  define(scope, savedName(token), payload);
 }
 
 export function releasePayload(token: LiveToken): void {

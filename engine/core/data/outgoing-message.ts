@@ -38,9 +38,8 @@ export function outgoingMessage(
   scope: LiveScope,
   channel: ChannelDefinition | undefined,
   given: OutgoingMessage,
-  sentValues?: Set<Value>,
 ): OutgoingMessage {
-  return messageOn(channel, given, authorAt(step, scope, sentValues));
+  return messageOn(channel, given, authorAt(step, scope));
 }
 
 /** Does the work of `outgoingMessage` for any author. @throws ElementFailure */

@@ -21,8 +21,6 @@ import {
   type Value,
 } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import { ReplacedSecrets } from '../hiding/replaced-secrets.ts';
-import { namesIn } from '../hiding/scope-names.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import { isSequential, outputsInOrder } from '../state/loop-facts.ts';
@@ -118,7 +116,6 @@ export function defineAny(scope: LiveScope, name: string, value: Value): void {
     (scope.writes.changes ??= []).push({ scope, name, kind });
   }
   if (scope.graph.watchedNames?.has(name) === true) noteUpdate(scope, name, value);
-  noteReplaced(scope, name, value);
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
     scope.variables = mergeContext(scope.variables, {});
@@ -133,15 +130,8 @@ function noteUpdate(scope: LiveScope, name: string, value: Value): void {
   (scope.writes.updates ??= []).push({ scope, name, kind: old === undefined ? 'create' : 'update' });
 }
 
-function noteReplaced(scope: LiveScope, name: string, value: Value): void {
-  const old = scope.writes.hasSecrets ? ownProperty(scope.variables, name) : undefined;
-  if (old === undefined) return;
-  (scope.replacedSecrets ??= new ReplacedSecrets()).note(namesIn(scope), name, old, value);
-}
-
 /** Removes variables from exactly this scope, so that outer variables of the same names are visible again. */
 export function forget(scope: LiveScope, names: readonly string[]): void {
-  for (const name of names) noteReplaced(scope, name, null);
   countCopy(scope, scope.variables);
   scope.variables = Object.fromEntries(
     Object.entries(scope.variables).filter(([name]) => !names.includes(name)),
@@ -235,7 +225,8 @@ function staysInRun(scope: LiveScope, name: string): boolean {
   const isRun = scope.kind === 'frame' || scope.kind === 'restored';
   const run = isRun ? scope.graph.runScopes.get(scope.elementId) : undefined;
   if (run === undefined || (run.outer.has(name) && !run.assumed.has(name))) return false;
-  return run.own.has(name) || lookUp(scope, name) === undefined;
+  const isPerRun = scope.graph.process.variables.get(name)?.isPerRun === true;
+  return isPerRun || run.own.has(name) || lookUp(scope, name) === undefined;
 }
 
 export function scopeFor(from: LiveScope, name: string): LiveScope {

@@ -8,13 +8,13 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Activity, FlowNode } from '../../../definitions/model/model.ts';
 import { storable } from '../compensation/called-flows.ts';
+import { shownVariables } from '../secrets/scope-marks.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { auditWithoutBudget } from './audit.ts';
 import { recordedValue } from './decision-record.ts';
 import { lookUp } from './scope-variables.ts';
 
-/** Each record may search all visible variables for sensitive values. The number is a guess. */
+/** The number is a guess. */
 const MAX_STEP_RECORDS_PER_TURN = 200;
 
 /** Returns the item of the iteration that the token begins, under the name of its variable, or undefined if none is recorded. */
@@ -36,10 +36,7 @@ export function recordComputed(
   if (payload !== undefined) step.historyIn(scope, 'resultRecorded', node.id, undefined, payload);
 }
 
-/**
- * Records what a call has passed or taken. The called process can forbid that with its own setting. A process of another package is
- * left out, because the names that are computed from its sensitive variables are not known here.
- */
+/** Records what a call has passed or taken. The called process can forbid that with its own setting. */
 export function recordCall(
   step: Step,
   { scope }: LiveToken,
@@ -47,10 +44,10 @@ export function recordCall(
   event: 'inputRecorded' | 'resultRecorded',
   { called, variables }: { readonly called: LiveScope; readonly variables: Context },
 ): void {
-  if (!isRecorded(scope, node) || called.deploymentId !== scope.deploymentId) return;
+  if (!isRecorded(scope, node)) return;
   if (called.graph.process.isAudited !== true || Object.keys(variables).length === 0) return;
-  // The called scope sees the sensitive values of both processes.
-  const payload = recorded(step, called, storable(scope, variables));
+  const [giver, taker] = event === 'inputRecorded' ? [scope, called] : [called, scope];
+  const payload = recorded(step, taker, storable(giver, variables));
   if (payload !== undefined) step.historyIn(scope, event, node.id, undefined, payload);
 }
 
@@ -64,9 +61,6 @@ function valuesOf(scope: LiveScope, names: readonly string[]): Context {
 
 function recorded(step: Step, scope: LiveScope, variables: Context): Value | undefined {
   if ((step.recordCount += 1) > MAX_STEP_RECORDS_PER_TURN) return undefined;
-  const entries = Object.entries(storable(scope, variables));
-  return auditWithoutBudget(
-    scope,
-    Object.fromEntries(entries.map(([name, value]) => [name, recordedValue(value)])),
-  );
+  const shown = shownVariables(scope, storable(scope, variables)) as Context;
+  return Object.fromEntries(Object.entries(shown).map(([name, value]) => [name, recordedValue(value)]));
 }

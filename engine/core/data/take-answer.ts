@@ -1,11 +1,15 @@
-import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ErrorCondition, ServiceTask } from '../../../definitions/model/model.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
+import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { holds, isTrue } from './evaluate.ts';
 import { scopeFor } from './scope-variables.ts';
+
+/** The variable that takes a value. With `merged`, its fields become variables, and with `dropped` nothing takes it. */
+export type Receiver = { readonly name: string } | 'merged' | 'dropped';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
 export function takeAnswer(step: Step, token: LiveToken, node: ServiceTask, answer: Value): void {
@@ -30,15 +34,28 @@ export function placesOfAnswer({ scope, elementId }: LiveToken, answer?: Value):
   return [...names, ...ofRules].map((name) => `${scopeFor(scope, name).id} ${name}`);
 }
 
-function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Value): Context {
+/** Tells where an answer goes, or the result of a template or decision. */
+export function receiverOfAnswer(
+  node: ServiceTask,
+  { payload, isNamed }: Pick<InboundMessage, 'payload' | 'isNamed'>,
+): Receiver {
+  if (node.dropsAnswer === true) return 'dropped';
   const result = node.job?.code?.facts.resultVariable;
-  if (result !== undefined) {
-    // A worker either names its variables, the result among them, or answers with the result alone.
-    const isNamed = isContext(answer) && (message?.isNamed === true || Object.hasOwn(answer, result));
-    return isNamed ? { [result]: null, ...answer } : { [result]: answer };
-  }
-  if (node.outputVariable !== null) return { [node.outputVariable]: answer };
-  return isContext(answer) ? answer : { [node.responseSource?.variable ?? 'payload']: answer };
+  // A worker either names its variables, the result among them, or answers with the result alone.
+  if (result !== undefined)
+    return isContext(payload) && (isNamed === true || Object.hasOwn(payload, result))
+      ? 'merged'
+      : { name: result };
+  if (node.outputVariable !== null) return { name: node.outputVariable };
+  return isContext(payload) ? 'merged' : { name: node.responseSource?.variable ?? 'payload' };
+}
+
+function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Value): Context {
+  const receiver = receiverOfAnswer(node, { ...message, payload: answer });
+  if (typeof receiver === 'object') return { [receiver.name]: answer };
+  const result = node.job?.code?.facts.resultVariable;
+  const variables = isContext(answer) ? answer : {};
+  return result === undefined ? variables : { [result]: null, ...variables };
 }
 
 /** Returns the first of the task's `throws` that applies to its answer. */

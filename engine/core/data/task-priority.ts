@@ -10,7 +10,6 @@ import {
   MIN_TASK_PRIORITY,
   priorityProblem,
 } from '../../../definitions/model/task-priority.ts';
-import { noteUnmasked } from '../hiding/computed/read-copies.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -29,7 +28,6 @@ export function taskPriority(
   const names: Context = { payload: body, header: headers };
   const find = (name: string): Value | undefined => ownProperty(names, name);
   const value = evaluateOver(step, token, expression, find);
-  noteUnmasked(step, token, expression, find);
   const problem = priorityProblem(value);
   if (typeof value === 'number' && problem === null) return value;
   throw new ElementFailure(

@@ -5,6 +5,7 @@
  */
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
+import { markOfVariables, markPath } from '../secrets/scope-marks.ts';
 import { BUSINESS_KEY, isCalledInstance } from '../state/called-instance.ts';
 import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -39,8 +40,9 @@ export function resultIn(scope: LiveScope, message: InboundMessage): InboundMess
 /** A snapshot has no place for local variables, so a task that fails leaves them in a variable for its retry. */
 export function saveLocals(token: LiveToken): void {
   const local = token.message?.scoped?.local;
-  if (local !== undefined && token.scope.graph.rules.keepsResultLocals)
-    define(token.scope, savedName(token), local);
+  if (local === undefined || !token.scope.graph.rules.keepsResultLocals) return;
+  markPath(token.scope, [savedName(token)], markOfVariables(token.scope, local));
+  define(token.scope, savedName(token), local);
 }
 
 export function restoreLocals(token: LiveToken): void {

@@ -10,7 +10,7 @@ import {
   writtenTimeOf,
   type TimerTimes,
 } from '../../../definitions/model/time/timer-times.ts';
-import { quotable } from '../hiding/secret-texts.ts';
+import { quotable } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';
@@ -48,7 +48,7 @@ function evaluated(step: Step, site: Site, timer: TimerDefinition): TimerTime {
     site,
     timer,
     value instanceof Temporal
-      ? `the ${value.kind} ${quotable(step, site, timer.expression, value.text)}`
+      ? `the ${value.kind} ${quotable(site, timer.expression, value.text)}`
       : `a ${kindOf(value)}`,
   );
 }

@@ -8,8 +8,7 @@ import {
   type UserTaskFacts,
   type UserTaskSetting,
 } from '../../../definitions/model/user-task.ts';
-import { WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
-import { showsSecret } from '../hiding/secret-texts.ts';
+import { causeOf } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -72,8 +71,12 @@ export function userTaskFacts(
       const { read, wanted } = USER_TASK_SETTINGS[setting];
       const fact = read(value, () => step.context.nowMs);
       if (fact === undefined) invalid(site, setting, wanted, value);
+      facts[setting] = fact;
       const isText = (setting === 'title' || setting === 'description') && typeof source !== 'string';
-      facts[setting] = isText && showsSecret(step, site, source, value) ? WITHHELD_TEXT : fact;
+      const secret = isText ? causeOf(site, source) : null;
+      if (secret === null) continue;
+      facts[`${setting}HiddenBy`] = secret;
+      site.scope.writes.marks?.giveAway(secret);
     } catch (error) {
       if (!isLenient || !mayBeLeftOut || !(error instanceof ElementFailure)) throw error;
     }

@@ -2,6 +2,7 @@
 import { mapFinalOutputs } from '../data/data-mappings.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { messageWithLocals } from '../data/task-variables.ts';
+import { shownName } from '../secrets/event-names.ts';
 import { removeInside } from '../semantics/interrupt.ts';
 import { dropRun, openRuns } from '../semantics/loops.ts';
 import { signalOccurs } from '../semantics/occurrences.ts';
@@ -72,7 +73,9 @@ function deliverSignal(step: Step, agenda: Agenda, item: AgendaItem, wasPostpone
     return;
   }
   agenda.isUnderWay = false;
-  step.historyOf(step.scopeOf(wait), 'signalReceived', wait.elementId, { signal: wait.name });
+  step.historyOf(step.scopeOf(wait), 'signalReceived', wait.elementId, {
+    signal: shownName(wait.name, wait),
+  });
   signalOccurs(step, wait, payload);
 }
 

@@ -5,9 +5,12 @@
 import { isContext } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { keepActivity, keepInside, keepRun } from '../compensation/compensation-records.ts';
+import { markUnfinished, nearestUndoable } from '../compensation/dropped-undo.ts';
 import { holds } from '../data/evaluate.ts';
 import { assignAll } from '../data/scope-variables.ts';
 import { messageWithLocals } from '../data/task-variables.ts';
+import { shownName } from '../secrets/event-names.ts';
+import { shownNames } from '../secrets/scope-marks.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { isInside, isRun, type LiveToken } from '../state/live-state.ts';
 import type { AgendaItem } from '../state/snapshot.ts';
@@ -24,7 +27,7 @@ export function applyPostponed(step: Step, interrupted: LiveToken): void {
     if (token === undefined || !isInside(token, interrupted)) continue;
     postponed?.delete(item);
     if (wait?.kind === 'signal') {
-      step.historyOf(token.scope, 'signalReceived', wait.elementId, { signal: wait.name });
+      step.historyOf(token.scope, 'signalReceived', wait.elementId, { signal: shownName(wait.name, wait) });
       if (isContext(item.payload)) assignAll(token.scope, item.payload);
     } else if (applyResult(step, token, item)) done.push(outermost(token));
   }
@@ -52,22 +55,22 @@ function applyResult(step: Step, token: LiveToken, { action, variables = {}, loc
   if (local !== undefined) token.message = messageWithLocals(local);
   const isDone =
     action === 'completing' && !scope.graph.marks.listeners.has(elementId) && keepIfDone(step, token);
-  // The element never completes, so only this entry tells a later cancellation that its work was done.
-  const detail = { names: Object.keys(variables).join(', '), ...(isDone && { isDone }) };
-  step.historyIn(scope, 'variablesSet', elementId, detail);
+  step.historyIn(scope, 'variablesSet', elementId, { names: shownNames(scope, variables) });
   return isDone;
 }
 
 /** Returns false if the result is an error, or cannot be judged. */
 function keepIfDone(step: Step, token: LiveToken): boolean {
   const node = token.scope.graph.node(token.elementId);
-  let isDone = false;
+  let outcome = 'unjudged' as 'unjudged' | 'error' | 'done';
   unlessItFails(() => {
-    if ('throws' in node && node.throws.some(({ when }) => holds(step, token, when, node.id))) return;
-    keepCompleted(step, token);
-    isDone = true;
+    const isError = 'throws' in node && node.throws.some(({ when }) => holds(step, token, when, node.id));
+    if (!isError) keepCompleted(step, token);
+    outcome = isError ? 'error' : 'done';
   });
-  return isDone;
+  const holder = outcome === 'unjudged' ? nearestUndoable(token) : null;
+  if (holder !== null) markUnfinished(step, holder, 'doubtful');
+  return outcome === 'done';
 }
 
 /** Makes the compensation records that the element's tokens would have made on their way out, from the innermost. */

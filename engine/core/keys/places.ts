@@ -26,6 +26,9 @@ import { PLACE_LENGTH } from './public-key.ts';
 /** The purposes are hashed, so renaming one would change the keys of running instances. */
 type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo';
 
+/** Units of the turn's budget for each branch that gets a path of its own (K3). Hashing its place takes over 10 µs. */
+const PATH_UNITS = 600;
+
 /** A scope keeps its series as a count on this path. No token has the path (K5). */
 const SERIES_PATH = 'series';
 /** A part may be loaded many turns later, so the scope of its loop keeps a series for it. `items` is the mark of K6. */
@@ -157,6 +160,7 @@ export function pathsOfSplit(
   if (firstIds.size === 0) return null;
   const place = nextPlace(token, 'path');
   const overlapping = flows.filter(({ targetId }) => firstIds.has(targetId));
+  scope.writes.copyUnits += overlapping.length * PATH_UNITS;
   return new Map(overlapping.map((flow) => [flow, hashOf(place, flow.id)]));
 }
 

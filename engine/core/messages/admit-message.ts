@@ -7,21 +7,15 @@ import {
   type Value,
 } from '../../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../../definitions/feel.ts';
-import {
-  REDACTED_VALUES,
-  type MessageRules,
-  type MessageVariable,
-} from '../../../definitions/model/messaging.ts';
+import type { MessageRules, MessageVariable } from '../../../definitions/model/messaging.ts';
 import type { SourceDefinition } from '../../../definitions/model/model.ts';
 import { decisionResult } from '../data/decide.ts';
 import { headerText } from '../data/evaluate.ts';
-import { lookUp } from '../data/scope-variables.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { MAX_ISSUES, type InboundMessage, type Issue } from '../state/inbound-message.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import { redactionsOf } from './redactions.ts';
 
 const RULESET_FAILED: CoreCode = 'SUTRA.VALIDATE.DMN.RULESET_FAILED';
 
@@ -64,13 +58,6 @@ export function admitMessage(
   const variables: Record<string, Value> = Object.fromEntries(names.map((name) => [name, all[name]]));
   if (rules !== undefined && (rules.mode !== null || rules.validators.length > 0))
     variables['validation'] = validation;
-  if (rules !== undefined && rules.redactors.length > 0)
-    variables[REDACTED_VALUES] = redactionsOf(
-      budget,
-      rules.redactors,
-      message.payload,
-      lookUp(scope, REDACTED_VALUES),
-    );
   return { kind: 'admitted', variables };
 }
 

@@ -1,7 +1,7 @@
 /** Checks for a migration that every compensation record, including those being undone, has its handler in the new model too. */
-import { compensationHandlerIn } from '../compensation/compensation-records.ts';
+import { compensationHandlerIn } from '../compensation/undo-steps.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
-import { isWaitedFor, lacksOutcome, type InterruptedCall } from '../state/interrupted-call.ts';
+import type { InterruptedCall } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -19,21 +19,6 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       null,
       `the deployment ${pairs.deploymentId} has no process ${id}, which has left steps to undo`,
     );
-  for (const call of step.before.interruptedCalls ?? []) {
-    const { elementId, callers = [] } = call;
-    const pair = pairOfCall(step, pairs, call);
-    for (const caller of callers) {
-      const outer = pairs.ofEnded(caller.process);
-      if (outer !== null) checkNode(outer, caller.elementId, null, [], reasons);
-    }
-    if (isWaitedFor(call))
-      reasons.add(
-        elementId,
-        null,
-        `${elementId} was interrupted, and its report or an operator's decision must come first`,
-      );
-    else if (pair !== null && lacksOutcome(call)) checkNode(pair, elementId, null, [], reasons);
-  }
   for (const record of step.compensations.all())
     checkRecord(pairs, pairOf(step, pairs, record.scopeId), record, reasons);
   for (const token of step.tokens.values()) checkLoop(pairs.of(token.scope), token, reasons);

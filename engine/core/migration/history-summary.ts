@@ -1,9 +1,9 @@
 /**
- * Sums up an instance's history for a migration, cancellation or rerun, because a snapshot does not tell which steps have run. A
+ * Sums up an instance's history for a migration or rerun, because a snapshot does not tell which steps have run. A
  * position counts the entries from 1, and 0 means never.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { noteCallEntry, type CallsOfElement } from './unanswered-calls.ts';
+import { countCallEntry, type CallCounts } from './call-counts.ts';
 
 export interface HistoryEntry {
   readonly event: string;
@@ -12,10 +12,10 @@ export interface HistoryEntry {
   readonly calledProcessId?: string;
 }
 
-const TRAIL_EVENTS = ['entered', 'completed', 'interrupted', 'lateSuccess', 'resultDropped'] as const;
+const TRAIL_EVENTS = ['entered', 'completed', 'interrupted'] as const;
 
 /** The entries of a loop's runs are kept apart from those of the loop as a whole. */
-export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}` | 'postponedResult';
+export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}`;
 
 /** The positions of one element's entries. */
 type Trail = Map<TrailEvent, number[]>;
@@ -45,10 +45,7 @@ export interface HistorySummary {
   lastMigrated: number;
   /** The position at which a migration has last left each deployment. */
   readonly migratedFrom: Map<string, number>;
-  /** The ids that migrations have given to elements with a token. */
-  readonly renamed: Map<string, string>;
-  hasMigrationWarning: boolean;
-  readonly calls: Map<string, CallsOfElement>;
+  readonly calls: Map<string, CallCounts>;
   /** The element at which the instance, or the original of a copy, was started. */
   startId: string | null;
   firstEnteredId: string | null;
@@ -59,16 +56,6 @@ export interface HistorySummary {
 }
 
 const WORK_EVENTS: ReadonlySet<string> = new Set(['completed', 'failed', 'errorThrown', 'messageReceived']);
-
-/** Lists the completions of an element that a release before 0.6.0 may have recorded, which did not name the called process. */
-export function unnamedCompletions(
-  { trails, firstNamed }: HistorySummary,
-  elementId: string,
-  event: 'completed' | 'run completed',
-): readonly number[] {
-  const positions = trails.get(null)?.get(elementId)?.get(event) ?? [];
-  return positions.filter((position) => firstNamed === 0 || position < firstNamed);
-}
 
 /**
  * Returns where an element's event first stands, or Infinity. A process that calls itself has entries with and without its id.
@@ -83,20 +70,6 @@ export function firstEntry(
 ): number {
   const firstIn = (id: string | null): number => trails.get(id)?.get(elementId)?.get(event)?.[0] ?? Infinity;
   return Math.min(firstIn(processId), isUnnamed ? firstIn(null) : Infinity);
-}
-
-/** Returns the summary with its trails cut off at the position. */
-export function summaryBefore(summary: HistorySummary, position: number): HistorySummary {
-  const trails: HistorySummary['trails'] = new Map();
-  for (const [processId, elements] of summary.trails)
-    for (const [id, trail] of elements)
-      for (const [event, positions] of trail) {
-        const earlier = positions.filter((each) => each < position);
-        if (earlier.length === 0) continue;
-        const cut = getOrAdd(trails, processId, () => new Map<string, Trail>());
-        getOrAdd(cut, id, (): Trail => new Map()).set(event, earlier);
-      }
-  return { ...summary, trails };
 }
 
 /** Tells whether the instance began in the middle of a process that has these starts. A later start may be that of a called flow. */
@@ -120,8 +93,6 @@ export function emptySummary(): HistorySummary {
     firstCompensated: 0,
     lastMigrated: 0,
     migratedFrom: new Map(),
-    renamed: new Map(),
-    hasMigrationWarning: false,
     calls: new Map(),
     startId: null,
     firstEnteredId: null,
@@ -142,7 +113,7 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
       for (const name of String(detail['names']).split(', ')) summary.lastSet.set(name, position);
     if (event === 'moved' || detail['command'] === 'modify') summary.lastMoved = position;
     if (event === 'migrated') summary.lastWorkedBeforeMigration = Math.max(0, ...summary.lastWorked.values());
-    if (elementId !== null) noteCallEntry(summary.calls, { calledProcessId, elementId }, event, detail);
+    if (elementId !== null) countCallEntry(summary.calls, { calledProcessId, elementId }, event, detail);
     if (elementId === null || !WORK_EVENTS.has(event)) continue;
     summary.lastWorked.set(elementId, position);
     if (event !== 'completed') continue;
@@ -162,10 +133,11 @@ function addRerunFacts(
   if (event === 'entered') summary.firstEnteredId ??= elementId;
   if (event === 'sent') summary.sentChannels.add(String(channel));
   if (event === 'signalThrown') summary.hasThrownSignal = true;
-  if (event === 'leftInDoubt' || event === 'outcomeUnknown')
+  // Only releases before 0.9.0 wrote `leftInDoubt`, also for a call that still waited.
+  if (event === 'callAbandoned' || event === 'leftInDoubt' || event === 'outcomeUnknown')
     summary.unknownOutcomes.set(idempotencyKey, elementId);
   if (event === 'lateSuccess' || event === 'lateFailure') summary.unknownOutcomes.delete(idempotencyKey);
-  // A call that is in doubt may still wait (calls/overtaken-calls.ts). Another wait's message is no response to it.
+  // Another wait's message is no response to the call.
   if (
     event === 'messageReceived' &&
     typeof key === 'string' &&
@@ -182,17 +154,11 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   if (event === 'migrated') {
     summary.lastMigrated = summary.length;
     summary.migratedFrom.set(String(detail['from']), summary.length);
-    for (const { formerIds } of summary.calls.values()) formerIds.add(String(detail['from']));
   }
-  if (event === 'migrationWarning') summary.hasMigrationWarning = true;
   if (elementId === null) return;
-  if (event === 'elementMigrated') summary.renamed.set(elementId, String(detail['to']));
   const elements = getOrAdd(summary.trails, calledProcessId, () => new Map<string, Trail>());
   const trail = getOrAdd(elements, elementId, (): Trail => new Map());
   if (event === 'errorThrown') summary.erringTrails.add(trail);
-  // The element was interrupted while its result waited behind inline code (depth-first/postponed.ts).
-  if (event === 'variablesSet' && detail['isDone'] === true)
-    getOrAdd(trail, 'postponedResult', () => []).push(summary.length);
   const found = TRAIL_EVENTS.find((each) => each === event);
   if (found === undefined && event !== 'failed') return;
   // Under some rules, an activity completes after an error that nothing has caught, but has not done its work.

@@ -4,17 +4,16 @@
  * K1 The instance and its open waits keep their old aliases, because senders and other versions may still use them.
  * K2 An alias that is computed like an old one, wherever the instance has been, gets the values of that one.
  * K3 Any other alias is computed again if its variables are known to be unchanged. Otherwise it gets a warning.
- * K4 A new value that could take another instance's messages, or show a hidden value, needs a person's consent.
+ * K4 A new value that could take another instance's messages needs a person's consent.
+ * K5 A key stays secret, and becomes so if the new version computes it from a secret.
  */
 import { callsChanging } from '../../../definitions/model/constant-values.ts';
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
-import { readsIn } from '../../../definitions/model/variables/accesses.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { aliasKeyText, aliasText, registerAliases } from '../data/aliases.ts';
 import { shareAlias } from '../data/correlation.ts';
 import { evaluateSoFar, siteOf } from '../data/evaluate.ts';
 import { lookUp } from '../data/scope-variables.ts';
-import { hidingProcessOf } from '../hiding/former-names.ts';
+import { causeOf } from '../secrets/site-marks.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -93,8 +92,8 @@ export class KeyMigration {
       const alias = aliasIn(place.now, name);
       if (alias === undefined) continue;
       const held = (place.wait ?? this.#step).aliases.filter((each) => each.name === oldName);
-      for (const { value } of place.isStart && hasLaterValues ? held.slice(0, 1) : held)
-        this.#register(place, alias, value);
+      for (const { value, isSecret } of place.isStart && hasLaterValues ? held.slice(0, 1) : held)
+        this.#register(place, alias, value, isSecret);
     }
   }
 
@@ -136,7 +135,7 @@ export class KeyMigration {
   /** Says why a value needs consent (K4), or returns null. */
   #riskOf(
     place: KeyPlace,
-    { name, expression }: AliasDefinition,
+    { name }: AliasDefinition,
     value: string | undefined,
     users: readonly KeyPlace[],
   ): string | null {
@@ -146,14 +145,7 @@ export class KeyMigration {
     const quoted = (place.wait ?? this.#step).aliases.filter((each) => oldNames.includes(each.name));
     if (quoted.length > 0 && quoted.every((each) => each.value !== value))
       return `it would get another value, but messages are read as before, so senders may still quote the old one; if they do not, ${consent}`;
-    if (this.#step.aliases.some((each) => each.value === value)) return null;
-    const hidden = declaredSensitiveNames([this.#next.root, this.#scopeOf(place)].map(hidingProcessOf));
-    const secret = readsIn([expression])
-      .flatMap(({ path }) => path)
-      .find((each) => hidden.includes(each));
-    return secret === undefined
-      ? null
-      : `it could show a part of the hidden variable ${secret}; if it may, ${consent}`;
+    return null;
   }
 
   /** A wait without a value of its own takes the last one of its name. */
@@ -201,10 +193,14 @@ export class KeyMigration {
     return wait === undefined ? this.#next.root : this.#next.scopeOf(wait);
   }
 
-  #register(place: KeyPlace, alias: AliasDefinition, value: string): void {
+  #register(place: KeyPlace, alias: AliasDefinition, value: string, wasSecret = false): void {
     const [step, next] = [this.#step, this.#next];
     const { name } = alias;
-    const key = { name, value };
+    const isSecret =
+      wasSecret ||
+      next.aliases.some((each) => each.name === name && each.value === value && each.isSecret) ||
+      causeOf(siteOf(this.#scopeOf(place), place.now.id), alias.expression) !== null;
+    const key = { name, value, ...(isSecret && { isSecret }) };
     const isTaken = alias.isUnique && next.context.takenAliases?.has(aliasKeyText(key)) === true;
     if (isTaken)
       this.#warn(
@@ -272,6 +268,6 @@ function namesReadAlike({ old, now }: KeyPlace, name: string): readonly string[]
 
 /** The first alias is stored as the business key, which never changes (commit/write/search-columns.ts). */
 function hasOtherBusinessKey({ root, aliases }: Step, start: Receiver, value: string): boolean {
-  if (typeof lookUp(root, BUSINESS_KEY) === 'string' || root.graph.process.sensitiveNames) return false;
+  if (typeof lookUp(root, BUSINESS_KEY) === 'string') return false;
   return (aliases.find(({ name }) => name === start.aliases[0]?.name)?.value ?? value) !== value;
 }

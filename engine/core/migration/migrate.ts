@@ -11,18 +11,19 @@
  *    are evaluated by the new model.
  * M7 Foreseen harm refuses the migration, unless its code is accepted. It is then a warning.
  * M8 A change that does not apply to the instance gets a note, which refuses nothing (notes/).
+ * M9 An unsettled call refuses the migration, and no code accepts that (unsettled-calls.ts).
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { MIGRATION_CODES, type MigrationCode } from '../../../base/operate/acceptable.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
-import { noteHeedingCall } from '../calls/overtaken-calls.ts';
+import { callAt, guardOf } from '../calls/guarded-calls.ts';
 import { beginKeysByItem } from '../keys/places.ts';
+import { carryMarks } from '../secrets/carry-marks.ts';
 import { setCommandIn } from '../seen-from.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
 import { mergeUnfitParts } from '../semantics/parts.ts';
-import { channelsAt } from '../semantics/send.ts';
 import { calledInstanceEffect, isCalledInstance } from '../state/called-instance.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -32,7 +33,6 @@ import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { changedWaits } from './changed-waits.ts';
 import { checkCompensations } from './compensations.ts';
-import { carryEarlierDoubts } from './earlier-doubts.ts';
 import { withFlowNames } from './element-map.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { keyPlaces } from './key-places.ts';
@@ -41,16 +41,16 @@ import { lostUndoSteps } from './lost-undo-steps.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
 import { emitNotes } from './notes/emit-notes.ts';
 import { Progress } from './notes/progress.ts';
-import { newlyUndoneWork } from './past-work.ts';
-import { checkRedirections, outdatedRequests } from './pending-requests.ts';
+import { outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { distinct, MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { repeatedWork } from './repeated-work.ts';
-import { withFormerSecrets } from './secrets.ts';
+import { hideSecretKeys } from './secret-keys.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { newlyUnfitFields } from './stored-fields.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
 import { UndoData } from './undo-data.ts';
+import { checkRedirections, checkUnsettledCalls } from './unsettled-calls.ts';
 
 /** A migration writes at most this many history entries for tokens whose element id changes. The number is a guess. */
 const MAX_ELEMENT_ENTRIES = 100;
@@ -69,6 +69,8 @@ export function migrate(
     reasons.add(null, null, `the instance is one of the deployment ${deploymentId} already`);
     return refused(step, deploymentId, reasons);
   }
+  checkUnsettledCalls(step, reasons);
+  if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const pairs = new ProcessPairs(step, deploymentId, withFlowNames(step, elements, reasons));
   checkScopes(step, pairs, reasons);
   const root = pairs.of(step.root);
@@ -81,23 +83,22 @@ export function migrate(
   const undoData = new UndoData(step, pairs, reasons, useCurrent);
   const completed = undoData.completed();
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
-  const snapshot = withFormerSecrets(
-    step,
-    pairs,
-    root.to.process,
-    migratedSnapshot(step, completed, pairs, deploymentId, events),
+  const migrated = migratedSnapshot(step, completed, pairs, deploymentId, events);
+  const { marks, newSecret } = carryMarks(
+    step.root.writes.marks?.stored(),
+    pairs.all.map(({ to }) => to.process),
   );
+  const snapshot = marks === undefined ? migrated : { ...migrated, marks };
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   beginKeysByItem(next.root);
   mergeUnfitParts(next);
-  overtakeCalls(step, next);
+  if (newSecret !== null) hideEarlierWork(next, pairs, newSecret);
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons);
   checkRedirections(step, next, reasons);
   const outdated = outdatedRequests(step, next);
-  const lostUndo = [...newlyUndoneWork(step, pairs), ...lostUndoSteps(step, next, pairs)];
+  const lostUndo = lostUndoSteps(step, next, pairs);
   const unfitData = [...undoData.warnings, ...newlyUnfitFields(step, next)];
-  const doubts = carryEarlierDoubts(step, next, pairs);
   const places = keyPlaces(step, next, pairs, events.withdrawnIds);
   const ofKeys = new KeyMigration(step, next, pairs, useCurrent).carry(places);
   // New events may inherit the keys, so they are armed afterwards.
@@ -107,7 +108,6 @@ export function migrate(
     'SUTRA.CHANGE.WORK_REPEATED': repeatedWork(step, next, processes),
     'SUTRA.CHANGE.UNDO_LOST': lostUndo,
     'SUTRA.CHANGE.DATA_UNFIT': unfitData,
-    'SUTRA.CHANGE.CALL_IN_DOUBT': doubts,
     'SUTRA.CHANGE.KEY_CHANGED': distinct([...ofKeys, ...skippedKeys(next, processes)]),
     'SUTRA.CHANGE.WAIT_CHANGED': distinct(changedWaits(step, next)),
   };
@@ -117,12 +117,14 @@ export function migrate(
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }
 
-/** A migration counts as an event that has come while the calls wait (calls/overtaken-calls.ts). */
-function overtakeCalls(step: Step, next: Step): void {
-  next.callsInDoubt.noteEvent();
-  for (const wait of next.waits.values())
-    if (next.callsInDoubt.isOvertaken(wait))
-      noteHeedingCall(next, wait, channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel));
+/** Nobody has noted whether the keys, or the requests that are under way, hold a name that the new version declares sensitive. */
+function hideEarlierWork(next: Step, pairs: ProcessPairs, secret: string): void {
+  hideSecretKeys(
+    next,
+    pairs.all.flatMap(({ from, to }) => [from.process, to.process]),
+  );
+  for (const wait of [...next.waits.values()])
+    if (wait.kind === 'call') next.replaceWait({ secret, ...wait });
 }
 
 function checkVariables(step: Step, next: Step, reasons: MigrationReasons): void {
@@ -238,6 +240,8 @@ function emitCallMigration(step: Step, next: Step, pairs: ProcessPairs, wait: Wa
     processId: graph.process.id,
     elementId,
     terminalWait: terminalWaitOf(token, wait.id),
+    ...(wait.secret !== undefined && wait.secret !== callAt(before)?.secret && { newSecret: wait.secret }),
+    ...(guardOf(next, token, wait) !== null && { isGuarded: true }),
   });
 }
 

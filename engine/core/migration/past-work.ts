@@ -7,14 +7,21 @@ import {
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
 import { channelOf } from '../calls/call-target.ts';
+import { dropOf } from '../compensation/dropped-undo.ts';
 import type { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { handlerOf, undoStepIds } from '../compensation/undo-steps.ts';
 import type { Graph } from '../state/graph.ts';
+import type { DroppedUndo } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { HistorySummary } from './history-summary.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
 import type { MigrationWarning } from './reasons.ts';
+
+/** The history does not tell how often the work was done, nor whether a running block will yet cover it. So it is doubtful. */
+interface UnrecordedWork extends MigrationWarning {
+  readonly dropped: readonly DroppedUndo[];
+}
 
 export type Change = 'unchanged' | 'changed' | 'unknown';
 
@@ -64,7 +71,7 @@ function comesOnlyBefore(graph: WriteGraph, write: Point, moment: Point, holderI
 }
 
 /** Names the finished activities that only the new model undoes. @throws NeedsHistory */
-export function newlyUndoneWork(step: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
+export function newlyUndoneWork(step: Step, pairs: ProcessPairs): readonly UnrecordedWork[] {
   return pairs.all.flatMap((pair) =>
     [...pair.from.process.nodes.values()].flatMap((node) => {
       const handlerId = addedHandlerOf(pair, node);
@@ -80,7 +87,7 @@ export function movedWork(
   pairs: ProcessPairs,
   old: ReachedProcesses,
   now: ReachedProcesses,
-): readonly MigrationWarning[] {
+): readonly UnrecordedWork[] {
   const added = now.elements.filter(
     ({ graph, node }) => old.get(graph.process.id)?.process.nodes.has(node.id) !== true,
   );
@@ -109,13 +116,16 @@ function warningIfDone(
   elementId: string,
   to: Graph,
   handlerId: string,
-): MigrationWarning | null {
+): UnrecordedWork | null {
   const history = historyOf(step);
   if (history !== null && !hasCompleted(step, history, from, elementId)) return null;
   const finished = history === null ? 'may have finished' : 'has finished';
   const steps = undoStepIds(to, handlerId).join(', ');
   const message = `${elementId} ${finished} without a record for undoing it, so the new model's ${steps} will not run for that work; if the instance compensates, undo it by hand`;
-  return { processId: from.process.id, elementId, message };
+  // Work that the old model undoes has a record, or is dropped already.
+  const dropped =
+    handlerAround(from, elementId) === null ? [dropOf(to, elementId, handlerId, 'doubtful')] : [];
+  return { processId: from.process.id, elementId, message, dropped };
 }
 
 function hasCompleted({ root }: Step, history: HistorySummary, { process }: Graph, id: string): boolean {

@@ -1,10 +1,10 @@
 /** Warns of the pending tasks and requests that the new model would build in another way. They were stored, and stay as they are. */
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
-import { requestOf } from '../compensation/interrupted-calls.ts';
+import { requestOf } from '../calls/guarded-calls.ts';
 import { channelsAt } from '../semantics/send.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import type { MigrationReasons, MigrationWarning } from './reasons.ts';
+import type { MigrationWarning } from './reasons.ts';
 
 /** An old form refuses no migration, because only a migrated instance can compute the new one. @throws NeedsRequests */
 export function outdatedRequests(before: Step, after: Step): readonly MigrationWarning[] {
@@ -22,25 +22,6 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     warnings.set(place, { processId, elementId, message });
   }
   return [...warnings.values()];
-}
-
-/** Refuses to send a request in doubt to another address, where its key may be unknown. @throws NeedsRequests */
-export function checkRedirections(before: Step, after: Step, reasons: MigrationReasons): void {
-  for (const wait of after.waits.values()) {
-    const old = before.waits.get(wait.id);
-    if (wait.kind !== 'call' || old?.kind !== 'call') continue;
-    if (!isRedirected(channelOf(before, old), channelOf(after, wait))) continue;
-    if (!before.callsInDoubt.isInDoubt(before.context, wait, { inFlight: true, accepted: false })) continue;
-    if (requestOf(before, wait.idempotencyKey) === null) continue;
-    const message = `the pending request of ${old.elementId} may have had its effect, and would go to the new bind of channel ${wait.requestChannel}, where its key may be unknown; let the call end, or look it up at the service and move the instance`;
-    reasons.add(old.elementId, old.tokenId, message);
-  }
-}
-
-/** With `effect: once`, no request in doubt is sent anywhere. A connector's request has its URL, unless `bind` has variables. */
-function isRedirected(old: ChannelDefinition | undefined, now: ChannelDefinition | undefined): boolean {
-  if (old === undefined || (old.effect ?? now?.effect) === 'once') return false;
-  return old.bind !== now?.bind && (!old.connector || old.variables !== undefined);
 }
 
 function channelOf(step: Step, wait: WaitOf<'call'>): ChannelDefinition | undefined {

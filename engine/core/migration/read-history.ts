@@ -9,3 +9,8 @@ export function historyOf({ context }: Step): HistorySummary | null {
   if (history === undefined) throw new NeedsHistory();
   return history;
 }
+
+/** Lists the processes in which the instance has run a step. Null stands for its own. @throws NeedsHistory */
+export function processIdsInHistory(step: Step): Iterable<string | null> {
+  return historyOf(step)?.trails.keys() ?? [];
+}

@@ -11,7 +11,7 @@ import { firstEntry } from './history-summary.ts';
 import { loopEdgesOf } from './loop-edges.ts';
 import { pointOf } from './missing-variables.ts';
 import { actsOutside, type Progress } from './notes/progress.ts';
-import { historyOf } from './read-history.ts';
+import { historyOf, processIdsInHistory } from './read-history.ts';
 import { distinct, keyWarning, type MigrationWarning } from './reasons.ts';
 
 /** A step that acts outside the instance, in one version. */
@@ -73,7 +73,7 @@ function movedAhead(
 }
 
 function workOf(step: Step, horizon: Horizon): ReadonlyMap<string, Work> {
-  const processes = new ReachedProcesses(step);
+  const processes = new ReachedProcesses(step, () => processIdsInHistory(step));
   const running = new Set([...step.tokens.values()].map(({ scope }) => scope.graph));
   const tests = new Map([...running].map((graph) => [graph.process.id, aheadTest(step, graph, horizon)]));
   const elements = processes.elements.filter(({ graph, node }) => actsOutside(graph, node));

@@ -1,12 +1,9 @@
 /** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
-import { unknownDigestOf } from '../calls/calls-in-doubt.ts';
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
-import { channelsAt } from '../semantics/send.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
-import { willHeedDoubt } from './earlier-doubts.ts';
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
@@ -23,23 +20,19 @@ export function migratedSnapshot(
   const contents = ({ scopes, tokens, waits, compensations }: Contents): Contents => ({
     scopes: scopes.map((scope) => migratedScope(step, pairs, deploymentId, scope)),
     tokens: tokens.map((token) => migratedToken(step, pairs, token)),
-    waits: waits.map((wait) => migratedWait(step, pairs, deploymentId, events, wait)),
+    waits: waits.map((wait) => migratedWait(step, pairs, events, wait)),
     ...(compensations && { compensations: migratedRecords(step, pairs, compensations) }),
   });
   const parts = before.parts?.map((part): Part => ({ ...part, ...contents(part) }));
   return {
     ...before,
     deploymentId,
+    // The migration lists what an earlier release may have dropped (lost-undo-steps.ts).
+    ...(pairs.of(step.root)?.to.mayOweUndo === true && { knowsDrops: true }),
     ...contents(before),
     ...(parts === undefined ? {} : { parts }),
     ...(before.interruptedCalls && {
       interruptedCalls: before.interruptedCalls.map((call) => migratedCall(step, pairs, call)),
-    }),
-    ...(before.callsInDoubt && {
-      callsInDoubt: before.callsInDoubt.map((call) => {
-        const pair = pairs.ofEnded({ deploymentId: before.deploymentId, processId: call.processId });
-        return { ...call, elementId: pair?.nodeId(call.elementId) ?? call.elementId };
-      }),
     }),
     failure: before.failure === null ? null : migratedFailure(step, pairs, before.failure),
   };
@@ -95,13 +88,7 @@ function migratedToken(step: Step, pairs: ProcessPairs, stored: Token): Token {
   };
 }
 
-function migratedWait(
-  step: Step,
-  pairs: ProcessPairs,
-  deploymentId: string,
-  { kept, withdrawnIds }: EventPlan,
-  wait: Wait,
-): Wait {
+function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: EventPlan, wait: Wait): Wait {
   if (withdrawnIds.has(wait.id)) return wait;
   const event = kept.get(wait.id);
   if (event !== undefined) {
@@ -113,11 +100,6 @@ function migratedWait(
   const pair = pairs.of(step.scopeOf(wait));
   if (pair === null) return wait;
   const elementId = pair.nodeId(wait.elementId);
-  if (wait.kind === 'call' && wait.digest === undefined) {
-    const channel = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
-    if (willHeedDoubt(step, deploymentId, pair, wait.elementId, channel))
-      return { ...wait, elementId, digest: unknownDigestOf(channel) };
-  }
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return { ...withUserTaskFacts(step, wait), elementId };
 }

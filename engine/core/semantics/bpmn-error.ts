@@ -2,14 +2,18 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { takeEarlyResults } from '../calls/call-results.ts';
-import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, lookUp, processScopeOf } from '../data/scope-variables.ts';
 import { outermost } from '../depth-first/elements.ts';
 import { endListenersAt, startListeners } from '../depth-first/unwinding.ts';
 import { placeEscalation } from '../keys/places.ts';
+import { shownCodeOf } from '../secrets/errors.ts';
+import { hidden } from '../secrets/mark.ts';
+import { WITHHELD_TEXT, withheldText } from '../secrets/masking.ts';
+import { causeIn, markMerged, markOfVariable, markOfVariables, markPath } from '../secrets/scope-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import type { LiveToken } from '../state/live-state.ts';
+import { OUTCOME_UNKNOWN } from '../state/interrupted-call.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { findCatcher, runCatcher, type Catcher, type Fit } from './catchers.ts';
@@ -30,28 +34,41 @@ export function throwBpmnError(
   payload: Context | null = null,
 ): void {
   const catcher = errorCatcher(thrower, error.code);
-  const visibleMessage = visibleMessageOf(step, thrower, error, catcher);
+  const visibleMessage = visibleMessageOf(error, catcher);
   const reported =
     error.reported === undefined || visibleMessage === null ? {} : { message: cut(visibleMessage) };
-  const { shownCode = error.code } = error;
+  const shownCode = shownCodeOf(error);
   step.historyOf(thrower.scope, 'errorThrown', thrower.elementId, { code: shownCode, ...reported });
   passResultsUp(step, thrower, catcher);
   if (catcher === null) {
     if (payload !== null && !thrower.scope.graph.rules.errorVariablesNeedMappings)
       assignAll(thrower.scope, payload);
     if (error.uncaughtAs === 'SUTRA.BPMN_ERROR.UNCAUGHT' && abandon(step, thrower)) return;
-    const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
-    throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${shownCode}${why}`);
+    const [shown, whole] = [uncaughtText(shownCode, visibleMessage), uncaughtText(error.code, error.message)];
+    const isHidden = (error.messageHiddenBy ?? error.codeHiddenBy) !== undefined;
+    throw new ElementFailure(error.uncaughtAs, shown, isHidden ? whole : undefined);
   }
   passVariablesUp(thrower, catcher, error);
   const caught = step.compensations.causedBy(thrower, () => runCatcher(step, catcher));
+  if (payload !== null) markMerged(caught.scope, payload, markOfVariables(thrower.scope, payload));
   const isDropped = catcher.kind === 'boundary' && caught.scope.graph.rules.errorVariablesNeedMappings;
   if (payload !== null && !holdPayload(caught, payload) && !isDropped) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;
-  keepForRethrow(caught, visibleMessage === error.message ? error : { ...error, reported: 'withheld' });
+  keepForRethrow(caught, error);
   const { codeVariable, messageVariable } = catcher.trigger;
-  if (codeVariable !== null) assign(caught.scope, codeVariable, error.workerCode ?? error.code);
-  if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
+  if (codeVariable !== null)
+    assignText(caught.scope, codeVariable, error.workerCode ?? error.code, error.codeHiddenBy);
+  if (messageVariable !== null)
+    assignText(caught.scope, messageVariable, error.message, error.messageHiddenBy);
+}
+
+function uncaughtText(code: string, message: string | null): string {
+  return `nothing catches the BPMN error ${code}${message === null ? '' : `: ${message}`}`;
+}
+
+function assignText(scope: LiveScope, name: string, text: string | null, cause: string | undefined): void {
+  markPath(scope, [name], hidden(cause));
+  assign(scope, name, text);
 }
 
 /** The variables of an error leave a flow with `inputs` together with it, so that a caller's handler can read them. */
@@ -59,14 +76,16 @@ function passVariablesUp({ scope }: LiveToken, catcher: Catcher, error: BpmnErro
   const flow = processScopeOf(scope);
   if (flow.owner === null || flow.graph.process.inputs === undefined) return;
   if (flow === processScopeOf(catcher.kind === 'boundary' ? catcher.token.scope : catcher.scope)) return;
-  for (const name of error.variableNames ?? []) {
-    const value = lookUp(scope, name);
-    if (value !== undefined) assign(flow.owner.scope, name, value);
-  }
+  const values = (error.variableNames ?? []).map((name) => [name, lookUp(scope, name)] as const);
+  const variables = Object.fromEntries(
+    values.flatMap(([name, value]) => (value === undefined ? [] : [[name, value]])),
+  );
+  markMerged(flow.owner.scope, variables, markOfVariables(scope, variables));
+  assignAll(flow.owner.scope, variables);
   passVariablesUp(flow.owner, catcher, error);
 }
 
-function keepForRethrow(token: LiveToken, { shownMessage: _, ...error }: BpmnError): void {
+function keepForRethrow(token: LiveToken, error: BpmnError): void {
   const catcherId = token.elementId;
   if (!token.scope.graph.rethrownIds.includes(catcherId)) return;
   const others = token.caught?.filter((each) => each.catcherId !== catcherId) ?? [];
@@ -120,22 +139,25 @@ function passResultsUp(step: Step, thrower: LiveToken, catcher: Catcher | null):
   }
 }
 
+/** Only a handler that names an unknown outcome takes it, because any other would treat it as work that was not done. */
 export function errorCatcher(thrower: LiveToken, code: string): Catcher | null {
-  return findCatcher(thrower, (trigger) => (trigger.kind === 'error' ? fit(trigger.errorCode, code) : null));
+  return findCatcher(thrower, (trigger) => {
+    if (trigger.kind !== 'error' || (trigger.errorCode === null && code === OUTCOME_UNKNOWN)) return null;
+    return fit(trigger.errorCode, code);
+  });
 }
 
-/** Returns the message as the history and an incident may show it, or null if it must be withheld. */
+/** Returns the message as the history and an incident may show it, or null if they leave it out. */
 function visibleMessageOf(
-  step: Step,
-  { scope }: LiveToken,
-  error: BpmnError,
+  { message, reported, messageHiddenBy }: BpmnError,
   catcher: Catcher | null,
 ): string | null {
-  const { reported, shownMessage: message = error.message } = error;
-  if (message === null || reported === undefined) return message;
   if (reported === 'withheld') return null;
+  if (messageHiddenBy !== undefined) return withheldText(messageHiddenBy);
   const variable = catcher?.trigger.kind === 'error' ? catcher.trigger.messageVariable : null;
-  return auditText(step, scope, message, variable);
+  if (catcher === null || variable === null || reported === undefined) return message;
+  const scope = catcher.kind === 'boundary' ? catcher.token.scope : catcher.scope;
+  return causeIn(scope, markOfVariable(scope, variable)) === null ? message : null;
 }
 
 /** Redacts and shortens a message for the history. It replaces a surrogate pair that was cut in half, which cannot be stored. */
@@ -150,9 +172,11 @@ function cut(text: string): string {
 export function throwEscalation(
   step: Step,
   thrower: LiveToken,
-  { code, shownCode }: { readonly code: string | null; readonly shownCode?: string },
+  { code, codeHiddenBy }: { readonly code: string | null; readonly codeHiddenBy?: string },
 ): void {
-  step.historyOf(thrower.scope, 'escalationThrown', thrower.elementId, { code: shownCode ?? code });
+  step.historyOf(thrower.scope, 'escalationThrown', thrower.elementId, {
+    code: codeHiddenBy === undefined ? code : WITHHELD_TEXT,
+  });
   const catcher = findCatcher(thrower, (trigger) =>
     trigger.kind === 'escalation' ? fit(trigger.escalationCode, code) : null,
   );
@@ -161,7 +185,7 @@ export function throwEscalation(
   const caught = runCatcher(step, catcher);
   placeEscalation(thrower, caught);
   if (catcher.trigger.kind !== 'escalation' || catcher.trigger.codeVariable === null) return;
-  assign(caught.scope, catcher.trigger.codeVariable, code);
+  assignText(caught.scope, catcher.trigger.codeVariable, code, codeHiddenBy);
 }
 
 function fit(wanted: string | null, code: string | null): Fit {

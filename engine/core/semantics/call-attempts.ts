@@ -7,35 +7,34 @@
  *    response to an earlier attempt never satisfies a later one.
  * R4 Neither a response, whatever its content, nor a worker's BPMN error counts as a failed attempt.
  * R5 A stored package cannot be refused any more, so the ceilings cut the attempts and delays of a call that workers do.
- * R6 If a request over HTTP may have had its effect and heeds that doubt, its attempt is the last one.
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { CALL_IN_DOUBT } from '../calls/calls-in-doubt.ts';
-import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
-import { attemptOfKey, keyOfAttempt, publicKeyOf } from '../keys/public-key.ts';
+import { callAt, isTimeout } from '../calls/guarded-calls.ts';
+import { keepEndedAttempt } from '../compensation/interrupted-calls.ts';
+import { attemptOfKey, keyOfAttempt } from '../keys/public-key.ts';
+import { shownCodeOf, type ErrorMarks } from '../secrets/errors.ts';
 import type { CoreCode } from '../state/codes.ts';
-import type { Doubt } from '../state/interrupted-call.ts';
+import type { RequestState } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
-import type { BpmnError, CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
+import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { channelsAt } from './send.ts';
 
 /** Why an attempt has failed. */
-export interface AttemptFailure extends Pick<BpmnError, 'shownMessage' | 'shownCode'> {
+export interface AttemptFailure extends ErrorMarks {
   /** The failure's code. It is thrown as a BPMN error if no attempt is left. */
   readonly code: string;
   readonly message: string;
   /** The code with which the instance fails if nothing catches the BPMN error. */
   readonly uncaughtAs: CoreCode;
-  /** Whether the request itself has failed, so that this turn already settles it. If false, the request must be withdrawn. */
-  readonly isSettled: boolean;
+  /** This is set if the request itself has failed, so that this turn already settles it. Otherwise it must be withdrawn. */
+  readonly settled?: Partial<RequestState>;
   /** The next attempt waits at least this long. */
   readonly minDelayMs?: number;
-  readonly doubt?: Doubt | undefined;
 }
 
 /** Whether `key` belongs to a failed attempt of a call whose later attempt is running or scheduled. */
@@ -51,7 +50,7 @@ export function isOfDeadAttempt(step: Step, key: string): boolean {
 /** Returns the attempt that a call wait is running or a retry timer will start, or null for any other wait. */
 export function attemptOf(wait: Wait): CallAttempt | null {
   if (wait.kind === 'call') return { attempt: wait.attempt, key: wait.idempotencyKey };
-  return wait.kind === 'timer' ? (wait.retry ?? null) : null;
+  return wait.kind === 'timer' || wait.kind === 'hold' ? (wait.retry ?? null) : null;
 }
 
 /**
@@ -59,12 +58,7 @@ export function attemptOf(wait: Wait): CallAttempt | null {
  * @throws ElementFailure if nothing catches that error
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
-  const call = endFailedAttempt(step, token, failure);
-  if (call !== undefined && !failure.isSettled && step.callsInDoubt.isInDoubt(step.context, call)) {
-    const message = `${failure.message}; the request may have had its effect, so look up its key ${publicKeyOf(call.idempotencyKey)} at the service`;
-    throwBpmnError(step, token, { ...failure, message, uncaughtAs: CALL_IN_DOUBT });
-    return;
-  }
+  const call = endFailedAttempt(step, token, failure.settled);
   const hasNext = call !== undefined && hasNextAttempt(token, node, call, failure.code);
   const delayMs = hasNext ? delayAfter(step, token, node, call) : null;
   if (call === undefined || delayMs === null) {
@@ -75,7 +69,7 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
   const attempt = call.attempt + 1;
   step.historyOf(token.scope, 'attemptFailed', node.id, {
     attempt: call.attempt,
-    code: failure.shownCode ?? failure.code,
+    code: shownCodeOf(failure),
     dueAtMs,
   });
   step.addWait(token, {
@@ -93,20 +87,15 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
 export function endFailedAttempt(
   step: Step,
   token: LiveToken,
-  failure: Pick<AttemptFailure, 'isSettled' | 'doubt'>,
+  settled?: AttemptFailure['settled'],
 ): WaitOf<'call'> | undefined {
-  const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
-  if (failure.isSettled) keepFailedAttempt(step, token, failure.doubt);
-  else keepInterruptedCall(step, token, null);
+  const call = callAt(token);
+  keepEndedAttempt(step, token, settled);
   for (const wait of token.waits) {
-    if (wait === call && failure.isSettled) step.satisfyWait(wait);
-    else if (isOfAttempt(wait)) step.withdrawWait(wait);
+    if (wait === call && settled !== undefined) step.satisfyWait(wait);
+    else if (wait === call || isTimeout(wait)) step.withdrawWait(wait);
   }
   return call;
-}
-
-function isOfAttempt(wait: Wait): wait is WaitOf<'call'> | WaitOf<'timer'> {
-  return wait.kind === 'call' || (wait.kind === 'timer' && wait.purpose === 'call-timeout');
 }
 
 /** Whether a boundary event on the token's activity catches exactly this error code. Such a handler takes precedence over retries. */

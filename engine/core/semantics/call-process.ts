@@ -6,19 +6,20 @@
 import { ownProperty, type Context } from '../../../definitions/data/values/value.ts';
 import { firstNodesOf, type CallActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { offersAllVariables } from '../../../definitions/model/variables/reads-and-writes.ts';
-import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { bindingAt, whichIsMissing } from '../calls/call-binding.ts';
 import { copyResults, withAll, type Entry } from '../calls/call-results.ts';
 import { checkedInputs, onlyInputs } from '../calls/process-inputs.ts';
 import { keepReturnedFlow } from '../calls/returned-flows.ts';
 import { keepFinishedFlow } from '../compensation/called-flows.ts';
-import { aliasText } from '../data/aliases.ts';
+import { aliasText, isBusinessKeyHidden } from '../data/aliases.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { recordCall } from '../data/step-records.ts';
-import { hidingProcessOf } from '../hiding/former-names.ts';
-import { quotable } from '../hiding/secret-texts.ts';
+import type { Mark } from '../secrets/mark-types.ts';
+import { join } from '../secrets/mark.ts';
+import { markMerged, markOfVariables } from '../secrets/scope-marks.ts';
+import { markOfParams, quotable } from '../secrets/site-marks.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
@@ -42,6 +43,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   const graph = graphOf(process);
   const withoutRequester = Object.fromEntries(graph.startedByNames.map((name) => [name, null]));
   const position = step.placement?.takeInside(token);
+  const mark = markOfGiven(token, node);
   const scope = step.newScope(
     token,
     { ...declared, ...given, ...position?.variables, ...withoutRequester },
@@ -50,10 +52,14 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
       called: { deploymentId, graph, isInstance: node.isInstance === true },
     },
   );
+  markMerged(scope, given, mark);
   mergeUnfitCall(step, scope);
   recordCall(step, token, node, 'inputRecorded', { called: scope, variables: given });
   if (node.isInstance === true)
-    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(step, token, node, scope)));
+    step.effects.push({
+      ...calledInstanceEffect(scope, 'running', givenBusinessKey(node, scope)),
+      ...(isBusinessKeyHidden(scope) && { isBusinessKeyHidden: true }),
+    });
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }
@@ -92,24 +98,20 @@ function givenVariables(
   return checkedInputs(process, given, step.context.calls?.channelsOf(deploymentId));
 }
 
-/** Returns the business key that a call passes by name. It is null if the key is sensitive, or only copied with all variables. */
-function givenBusinessKey(
-  step: Step,
-  token: LiveToken,
-  { params, paramsUnderAll, data }: CallActivity,
-  called: LiveScope,
-): string | null {
+function markOfGiven(token: LiveToken, node: CallActivity): Mark {
+  const named = markOfParams(token, node.params ?? []);
+  if (token.scope.writes.marks === null || (node.params !== null && node.paramsUnderAll === undefined))
+    return named;
+  const given = Object.fromEntries((node.params ?? []).map(({ name }) => [name, null]));
+  return join(named, markOfVariables(token.scope, { ...visibleContext(token.scope), ...given }));
+}
+
+/** Returns the business key that a call passes by name. It is null if the key is only copied with all variables. */
+function givenBusinessKey({ params, paramsUnderAll, data }: CallActivity, called: LiveScope): string | null {
   const names = [...data.locals, ...(params ?? []).map(({ name }) => name)];
   if ((params === null || paramsUnderAll !== undefined) && !names.includes(BUSINESS_KEY)) return null;
-  const isSensitive = [token.scope, called]
-    .map(hidingProcessOf)
-    .some((process) => [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true));
   const key = aliasText(ownProperty(called.variables, BUSINESS_KEY) ?? null);
-  if (key.kind !== 'text' || key.text === '') return null;
-  if (!isSensitive) return key.text;
-  const detail = { processId: token.scope.graph.process.id };
-  step.effects.push({ kind: 'warning', event: 'businessKeyHidden', elementId: token.elementId, detail });
-  return null;
+  return key.kind === 'text' && key.text !== '' ? key.text : null;
 }
 
 /** Copies the results of a finished called process to its caller, and takes its scope from the token. @throws ElementFailure */
@@ -167,11 +169,11 @@ function resolve(
       ? { deploymentId, process: graph.process }
       : (step.context.calls?.resolve(processId, binding, deploymentId) ?? null);
   if (found !== null && firstNodesOf(found.process).length > 0) return found;
-  const shownId = quotable(step, token, called.kind === 'expression' ? called.expression : null, processId);
+  const shownId = quotable(token, called.kind === 'expression' ? called.expression : null, processId);
   if (found === null) {
     throw new ElementFailure(
       'SUTRA.CORE.CALLED_PROCESS_UNKNOWN',
-      `${id} calls the process ${shownId}${whichIsMissing(step, token, node.binding, binding)}`,
+      `${id} calls the process ${shownId}${whichIsMissing(token, node.binding, binding)}`,
     );
   }
   throw new ElementFailure(

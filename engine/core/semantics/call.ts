@@ -4,15 +4,23 @@
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { setProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
+import { METHOD_HEADER, READING_METHODS } from '../../../definitions/model/connector.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
+import { armTimeout, awaitOutcome, catchesUnknown, stall } from '../calls/awaited-outcomes.ts';
 import { callTarget, type CallTarget } from '../calls/call-target.ts';
-import { noteHeedingCall } from '../calls/overtaken-calls.ts';
-import { callersUpToHandler } from '../compensation/called-flows.ts';
-import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
+import {
+  callAt,
+  effectAt,
+  guardOf,
+  hasOwnUndoSteps,
+  requestOf as requestStateOf,
+} from '../calls/guarded-calls.ts';
+import { holdRequest } from '../calls/holds.ts';
+import { keepEndedAttempt } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
-import { auditRequest } from '../data/audit.ts';
+import { auditValue } from '../data/audit.ts';
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
@@ -24,18 +32,20 @@ import { taskPriority } from '../data/task-priority.ts';
 import { jobRetries, jobType } from '../data/task-settings.ts';
 import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
-import { buildingRequest } from '../hiding/computed/built-request.ts';
-import { noteComputedAnswer } from '../hiding/computed/read-copies.ts';
-import { withoutSensitiveValues } from '../hiding/failure-message.ts';
-import { shownText } from '../hiding/hidden-spans.ts';
+import { keyOfAttempt } from '../keys/public-key.ts';
+import { errorMarks, type ErrorMarks } from '../secrets/errors.ts';
+import type { Mark } from '../secrets/mark-types.ts';
+import { hidden, join } from '../secrets/mark.ts';
+import { markOfRequest, markRequest, type MarkedRequest } from '../secrets/requests.ts';
+import { causeIn, markOfVariables } from '../secrets/scope-marks.ts';
 import type { SendEffect } from '../state/effect.ts';
-import { NOT_BEGUN } from '../state/interrupted-call.ts';
+import { OUTCOME_UNKNOWN } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { BpmnError, CallAttempt, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
-import { catchesExactly, failAttempt, type AttemptFailure } from './call-attempts.ts';
-import { channelsAt, digestForDoubt, emitSend, holdRepetition, newIdempotencyKey } from './send.ts';
+import { catchesExactly, endFailedAttempt, failAttempt, type AttemptFailure } from './call-attempts.ts';
+import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
 /** A call throws this BPMN error when its task is out of attempts. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -44,6 +54,7 @@ const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, next: CallAttempt): void {
   const target = callTarget(node);
   if (target === null) throw new InvariantError(`${node.id} makes no call`);
+  if (holdRequest(step, token, next)) return;
   step.historyOf(token.scope, 'attemptStarted', node.id, { attempt: next.attempt });
   startCall(step, token, node, target, next);
 }
@@ -61,17 +72,16 @@ export function startCall(
   next: CallAttempt | null = null,
   more?: Context,
 ): void {
-  const request = buildingRequest(step, { token, params: node.params }, () =>
-    requestOf(step, token, node, target, more),
-  );
+  const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
-  if (next === null || step.callsInDoubt.mayHaveEarlierAttempts(next)) holdRepetition(step, token, request);
-  const digest = digestForDoubt(step, token.scope, request);
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
-  const idempotencyKey = next?.key ?? newIdempotencyKey(step, token, 'call');
+  const idempotencyKey = next?.key ?? takeKeptKey(token) ?? newIdempotencyKey(step, token, 'call');
+  const isReading = READING_METHODS.includes(headers[METHOD_HEADER] ?? '');
   const deadlineMs = deadlineOf(step, node);
   const waitId = step.allocate();
+  const mark = markOfCall(token, node, more);
+  const marked = token.scope.writes.marks && markCall(step, token, node, request, mark);
   const wait: WaitOf<'call'> = {
     kind: 'call',
     id: waitId,
@@ -82,12 +92,13 @@ export function startCall(
     idempotencyKey,
     aliases,
     attempt: next?.attempt ?? 1,
-    ...(digest !== null && { digest }),
+    ...(marked?.secret && { secret: marked.secret }),
+    ...(isReading && effectAt(step, token.scope, channel) === 'guarded' && { onlyReads: true }),
   };
   step.addWait(token, wait);
-  if (digest !== null) noteHeedingCall(step, wait, channelsAt(step, token.scope)?.outgoingOf?.(channel));
   holdForInlineWork(step, token);
-  if (deadlineMs !== null) armTimeout(step, token, node, deadlineMs);
+  if (deadlineMs !== null) armTimeout(step, token, deadlineMs);
+  const guard = guardOf(step, token, wait);
   const effect: SendEffect = {
     kind: 'send',
     deploymentId: token.scope.deploymentId,
@@ -103,18 +114,45 @@ export function startCall(
     registeredName: target.registeredName,
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
-    ...(callersUpToHandler(token) !== null && { isUndoable: true }),
-    ...(request.unencoded.length > 0 && { unencoded: request.unencoded }),
+    ...(guard !== null && { isGuarded: true }),
+    ...(guard === 'channel' && { outlastsDeadline: true }),
+    ...(marked && { secrets: marked.secrets }),
   };
-  const audited = auditRequest(step, token.scope, node, request.input, node.params);
+  const audited = auditValue(token.scope, node, request.input, mark);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
   const retried = node.taskRetry === undefined ? keyed : { retry: node.taskRetry, ...keyed };
   emitSend(step, token.scope, retries === null ? retried : { retries, ...retried }, audited);
 }
 
-function armTimeout(step: Step, token: LiveToken, { id: elementId }: ServiceTask, dueAtMs: number): void {
-  const id = step.allocate();
-  step.addWait(token, { kind: 'timer', id, tokenId: token.id, elementId, dueAtMs, purpose: 'call-timeout' });
+function markOfCall(token: LiveToken, node: ServiceTask, more: Context | undefined): Mark {
+  const mark = markOfRequest(token, node);
+  return more === undefined ? mark : join(mark, markOfVariables(token.scope, more));
+}
+
+function markCall(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  request: Request,
+  mark: Mark,
+): MarkedRequest | null {
+  const { input, body } = request;
+  const channel = channelsAt(step, token.scope)?.definitionOf?.(request.channel);
+  const sent = node.hasOriginalRequest ? hidden(causeIn(token.scope, mark, input)) : mark;
+  return markRequest(token, {
+    input,
+    mark: join(mark, sent),
+    body,
+    headers: [node.headers, node.job?.code],
+    channel,
+  });
+}
+
+/** Returns the key of a call that has timed out at this step, so that its target can recognise the repetition. */
+function takeKeptKey(token: LiveToken): string | null {
+  const key = token.phase === 'entering' ? token.callKey : null;
+  if (key !== null) token.callKey = null;
+  return key;
 }
 
 function deadlineOf({ context }: Step, { timeoutMs }: ServiceTask): number | null {
@@ -125,7 +163,6 @@ function deadlineOf({ context }: Step, { timeoutMs }: ServiceTask): number | nul
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
   /** The request's body before it is converted to the channel's format. */
   readonly input: Context;
-  readonly unencoded: readonly Value[];
   readonly retries: number | null;
   readonly fairnessKey: string | null;
 }
@@ -153,7 +190,6 @@ function requestOf(
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
   const outgoing = channels?.outgoingOf?.(channel);
-  if (outgoing?.connector) noteComputedAnswer(step, token, outgoing.connector, body);
   const given = node.hasOriginalRequest
     ? {
         headers,
@@ -163,13 +199,10 @@ function requestOf(
         }),
       }
     : { headers, contentType: node.contentType, body };
-  const sentValues = token.scope.writes.hasSecrets ? new Set<Value>() : undefined;
-  const message = outgoingMessage(step, token.scope, outgoing, given, sentValues);
-  sentValues?.delete(message.body);
+  const message = outgoingMessage(step, token.scope, outgoing, given);
   return {
     channel,
     input: body,
-    unencoded: [...(sentValues ?? [])],
     priority,
     retries,
     fairnessKey,
@@ -200,7 +233,9 @@ function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
  * it, as a flow's `try` does; allowing that for other calls would change older models.
  */
 export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['terminalWait'] {
-  return hasHandlerNaming(token, TASK_TERMINAL) ? { waitId, partId: token.scope.partId } : null;
+  const wait = { waitId, partId: token.scope.partId };
+  if (catchesUnknown(token) && !hasOwnUndoSteps(token)) return { catchesUnknown: true, ...wait };
+  return hasHandlerNaming(token, TASK_TERMINAL) ? wait : null;
 }
 
 function hasHandlerNaming(token: LiveToken, code: string): boolean {
@@ -219,34 +254,32 @@ export function failTerminalRequest(
   step: Step,
   token: LiveToken,
   handledCode: string,
-  failure: Pick<AttemptFailure, 'code' | 'message' | 'shownMessage'>,
+  failure: Pick<AttemptFailure, 'code' | 'message' | 'settled' | keyof ErrorMarks>,
 ): void {
-  keepTerminalRequest(step, token);
-  const call = token.waits.find((each) => each.kind === 'call');
-  if (call !== undefined) step.satisfyWait(call);
+  const { code, settled, ...error } = failure;
+  endFailedAttempt(step, token, settled ?? {});
   step.withdrawWaits(token);
   throwBpmnError(step, token, {
-    ...redactedMessages(step, failure.message, failure.shownMessage),
+    ...error,
     code: handledCode,
-    uncaughtAs: 'SUTRA.CALL.FAILED',
+    uncaughtAs: handledCode === OUTCOME_UNKNOWN ? OUTCOME_UNKNOWN : 'SUTRA.CALL.FAILED',
     reported: 'shown',
-    workerCode: failure.code,
+    workerCode: code,
   });
 }
 
-/** Tells compensation of a request that was given up. @throws NeedsRequests */
-export function keepTerminalRequest(step: Step, token: LiveToken): void {
-  // The row still looks as if it were in flight, but no response can follow.
-  keepInterruptedCall(step, token, null, (_, key) => ({
-    ...(requestStateOf(step, key) ?? NOT_BEGUN),
-    busyUntilMs: null,
-  }));
-}
-
-/** Throws a BPMN error at a call whose task is out of attempts. */
-export function failTerminalCall(step: Step, token: LiveToken): void {
-  const failure = lastFailureOf(step, token);
-  keepInterruptedCall(step, token, null);
+/** Throws a BPMN error at a call whose task is out of attempts, unless a person must decide. @throws NeedsRequests */
+export function failTerminalCall(step: Step, token: LiveToken, wait: WaitOf<'call'>): void {
+  const isGuarded = guardOf(step, token, wait) === 'channel';
+  // The wait may be fired twice, and a person may have retried the task in between.
+  if (isGuarded && requestStateOf(step, wait.idempotencyKey)?.isTerminal === false) return;
+  const failure = lastFailureOf(step, token, wait);
+  if (awaitOutcome(step, token, wait, failure)) return;
+  if (catchesUnknown(token) && !hasHandlerNaming(token, TASK_TERMINAL)) {
+    stall(step, token, wait, false);
+    return;
+  }
+  keepEndedAttempt(step, token);
   step.withdrawWaits(token);
   throwBpmnError(step, token, {
     code: TASK_TERMINAL,
@@ -256,36 +289,45 @@ export function failTerminalCall(step: Step, token: LiveToken): void {
   });
 }
 
-/** Returns what the worker has reported, without the values that an incident would hide. @throws NeedsRequests */
-function lastFailureOf(step: Step, { waits }: LiveToken): Partial<BpmnError> {
-  const wait = waits.find((each) => each.kind === 'call');
-  if (wait === undefined) return {};
-  const request = requestStateOf(step, wait.idempotencyKey);
-  const { failureMessage = null, failureCode = null, hiddenSpans = null } = request ?? {};
-  if (failureMessage === null) return {};
-  const shown = hiddenSpans && shownText(failureMessage, hiddenSpans);
-  return { ...redactedMessages(step, failureMessage, shown), reported: 'shown', workerCode: failureCode };
-}
-
-/** Takes the values that variables hold out of both forms of a request's last error. */
-export function redactedMessages(
-  step: Step,
-  message: string,
-  shownMessage: string | null = null,
-): Pick<BpmnError, 'message' | 'shownMessage'> {
-  const scopes = [...step.scopes.values()];
+/** Returns what the worker has reported. @throws NeedsRequests */
+function lastFailureOf(step: Step, { scope }: LiveToken, wait: WaitOf<'call'>): Partial<BpmnError> {
+  const { failureMessage: message = null, failureCode = null } =
+    requestStateOf(step, wait.idempotencyKey) ?? {};
+  if (message === null) return {};
   return {
-    ...withoutSensitiveValues({ message }, scopes, 'process'),
-    shownMessage: withoutSensitiveValues({ message: shownMessage ?? message }, scopes).message,
+    message,
+    reported: 'shown',
+    workerCode: failureCode,
+    ...errorMarks(step, scope, wait, failureCode),
   };
 }
 
-/** Fails a call's attempt because no response came in time. The last attempt throws a BPMN error that the model can catch. */
+/** Handles the timeout of a call's attempt. @throws NeedsRequests */
 export function timeOutCall(step: Step, token: LiveToken, node: ServiceTask): void {
-  failAttempt(step, token, node, {
-    code: 'SUTRA.CALL.TIMEOUT',
-    message: `no answer came within ${node.timeoutMs ?? 0} milliseconds`,
-    uncaughtAs: 'SUTRA.CALL.TIMEOUT',
-    isSettled: false,
-  });
+  const wait = callAt(token);
+  if (wait !== undefined && !awaitOutcome(step, token, wait)) failUnanswered(step, token, node, wait);
+}
+
+/** Fails an attempt that has got no response. The last attempt throws a BPMN error that the model can catch. */
+export function failUnanswered(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  wait: WaitOf<'call'>,
+  settled?: AttemptFailure['settled'],
+): void {
+  const within = node.timeoutMs === null ? '' : ` within ${node.timeoutMs} milliseconds`;
+  const code = 'SUTRA.CALL.TIMEOUT';
+  try {
+    failAttempt(step, token, node, {
+      code,
+      message: `no answer came${within}`,
+      uncaughtAs: code,
+      ...(settled && { settled }),
+    });
+  } catch (error) {
+    // The token fails, and a retry uses the key again. But the target would answer a call that has been undone with its old result.
+    if (guardOf(step, token, wait) !== 'undo-steps') token.callKey = keyOfAttempt(wait.idempotencyKey, 1);
+    throw error;
+  }
 }

@@ -77,8 +77,11 @@ function* boundariesAt(token: LiveToken): Iterable<Catcher> {
  * An event sub-process normally catches nothing from itself or from a sibling. Under `catchesFromSiblings` it catches the events
  * of a sibling, and the errors of a process that it has called itself.
  */
-function* handlersAround({ scope, elementId }: LiveToken, isFromCall: boolean): Iterable<Catcher> {
-  if (scope.isCancelling) return;
+function* handlersAround(
+  { scope, elementId, compensating }: LiveToken,
+  isFromCall: boolean,
+): Iterable<Catcher> {
+  if (scope.isCancelling || compensating?.isBesideFlow === true) return;
   const { handlers } = scopeFactsAt(scope);
   const own = handlers.find(({ subProcess }) => subProcess.id === elementId);
   if (scope.kind === 'restored' || (own !== undefined && !scope.graph.rules.catchesFromSiblings)) return;

@@ -14,6 +14,7 @@ import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
+import { markOfName } from '../secrets/event-names.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { insideOf, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
@@ -67,7 +68,31 @@ export function waitForMessage(
       : channelOfMessage(evaluateName(step, siteOfEvent(holder, elementId), computedName, 'message name'));
   const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions, isKeyRequired);
   registerAliases(step, scope, elementId, definitions, aliases);
-  step.addWait(holder, { kind: 'message', ...newWait(step, holder, elementId, trigger), channel, aliases });
+  const mark = computedName && markOfName(siteOfEvent(holder, elementId), computedName);
+  step.addWait(holder, {
+    kind: 'message',
+    ...newWait(step, holder, elementId, trigger),
+    channel,
+    aliases,
+    ...mark,
+  });
+}
+
+function waitForSignal(
+  step: Step,
+  holder: LiveToken | LiveScope,
+  elementId: string,
+  { name, computedName }: Extract<CatchDefinition, { readonly kind: 'signal' }>,
+  trigger: number,
+): void {
+  const wait = { kind: 'signal', ...newWait(step, holder, elementId, trigger), name } as const;
+  if (computedName === undefined) {
+    step.addWait(holder, wait);
+    return;
+  }
+  const site = siteOf(siteOfEvent(holder, elementId).scope, elementId);
+  const computed = evaluateName(step, site, computedName, 'signal name');
+  step.addWait(holder, { ...wait, name: computed, ...markOfName(site, computedName) });
 }
 
 /** Waits for all triggers of an event. BPMN 2.0.2 §13.5.1 to §13.5.4. */
@@ -99,19 +124,7 @@ export function waitForTrigger(
       return;
     }
     case 'signal':
-      step.addWait(holder, {
-        kind: 'signal',
-        ...newWait(step, holder, elementId, trigger),
-        name:
-          event.computedName === undefined
-            ? event.name
-            : evaluateName(
-                step,
-                siteOf(siteOfEvent(holder, elementId).scope, elementId),
-                event.computedName,
-                'signal name',
-              ),
-      });
+      waitForSignal(step, holder, elementId, event, trigger);
       return;
     case 'conditional':
       step.addWait(holder, {

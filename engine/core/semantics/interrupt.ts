@@ -1,6 +1,9 @@
 /** Interrupts running activities, and continues at the boundary event or event sub-process that was triggered. */
 import type { BoundaryEvent } from '../../../definitions/model/model.ts';
+import { dropPending } from '../compensation/dropped-undo.ts';
+import { keepCallWithoutUndo } from '../compensation/interrupted-calls.ts';
 import { noteInterruptedUndo } from '../compensation/interrupted-undo.ts';
+import { dropInterruptedWork } from '../compensation/interrupted-work.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { applyPostponed } from '../depth-first/postponed.ts';
 import { unwind } from '../depth-first/unwinding.ts';
@@ -46,8 +49,9 @@ export function triggerEventSubProcess(
 ): LiveToken {
   const requests = step.tracksRequests ? requestsWithin(scope) : null;
   if (start.isInterrupting) {
-    for (const token of scope.tokens) keepUnfinished(step, token);
-    if (!unwind(step, scope, scope.tokens)) removeTokensOf(step, scope);
+    const tokens = tokensOfFlow(scope);
+    for (const token of tokens) keepUnfinished(step, token);
+    if (!unwind(step, scope, tokens)) removeTokensOf(step, scope, tokens);
     step.withdrawWaits(scope);
   }
   const handler = step.newToken(openEventSubProcess(step, scope, subProcess), start.id, 'entering', null);
@@ -81,6 +85,8 @@ export function interruptActivity(step: Step, token: LiveToken): void {
 export function removeInside(step: Step, token: LiveToken): void {
   applyPostponed(step, token);
   noteInterruptedUndo(step, token);
+  dropInterruptedWork(step, token);
+  keepCallWithoutUndo(step, token);
   if (token.loop?.isParted === true) {
     for (const { id } of step.partsOf(token, collectsOutput(token))) step.parts.delete(id);
   }
@@ -90,12 +96,21 @@ export function removeInside(step: Step, token: LiveToken): void {
   }
   token.loop = null;
   token.compensating = null;
-  step.compensations.takePending(token.id);
+  dropPending(step, token);
 }
 
-/** Removes all tokens of a scope, together with the scopes nested in their activities. */
-export function removeTokensOf(step: Step, scope: LiveScope): void {
-  for (const token of scope.tokens) {
+/** Lists the tokens of a scope that its ends and events interrupt. That leaves out those which undo a late success. */
+export function tokensOfFlow({ tokens }: LiveScope): readonly LiveToken[] {
+  return [...tokens].filter(({ compensating }) => compensating?.isBesideFlow !== true);
+}
+
+/** Removes tokens of a scope, by default all, together with the scopes nested in their activities. */
+export function removeTokensOf(
+  step: Step,
+  scope: LiveScope,
+  tokens: Iterable<LiveToken> = scope.tokens,
+): void {
+  for (const token of tokens) {
     if (!isRun(token) && !keepsReturnedFlow(token)) step.historyAt(token, 'interrupted');
     sendCancelingJobs(step, token);
     removeInside(step, token);

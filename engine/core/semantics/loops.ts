@@ -18,11 +18,13 @@ import { keepRun, keepRuns } from '../compensation/compensation-records.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { asStored, copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, kindOf, siteOf, wantsRun } from '../data/evaluate.ts';
-import { assign, lookUp, forget } from '../data/scope-variables.ts';
+import { assign, forget, lookUp } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
-import { quotable } from '../hiding/secret-texts.ts';
 import { itemIdsOf, rereadItemIds } from '../keys/item-ids.ts';
 import { hasKeysByItem, placeScope } from '../keys/places.ts';
+import { CLEAN } from '../secrets/mark.ts';
+import { markOfVariable, markPath } from '../secrets/scope-marks.ts';
+import { markOf, quotable } from '../secrets/site-marks.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, outputsInOrder } from '../state/loop-facts.ts';
@@ -139,7 +141,6 @@ function newLoop(total: number | null): LiveLoop {
     isParted: false,
     hasUndoInParts: false,
     sharedInputs: [],
-    heedingCalls: null,
     place: null,
   };
 }
@@ -154,6 +155,8 @@ function itemsOf(
   if (!isList(value)) invalid(node, `its collection is a ${kindOf(value)}, not a list`);
   if (value.length > MAX_RUNS)
     invalid(node, `its collection has ${value.length} items, more than ${MAX_RUNS}`);
+  const item = node.loop?.kind === 'multiInstance' ? node.loop.itemVariable : null;
+  if (item !== null) markPath(token.scope, [item], markOf(token, collection));
   return copiedItems(step, token, collection, value);
 }
 
@@ -167,7 +170,7 @@ function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: Multi
   const value = token.scope.graph.rules.convertsCardinality ? asWholeNumber(given) : given;
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > MAX_RUNS) {
     const found = isFeelNumber(value)
-      ? quotable(step, token, loop.cardinality, numberLiteral(value))
+      ? quotable(token, loop.cardinality, numberLiteral(value))
       : `a ${kindOf(value)}`;
     invalid(node, `its cardinality is ${found}, not a whole number from 0 to ${MAX_RUNS}`);
   }
@@ -321,18 +324,17 @@ function endInstance(
   }
   if (loop.outputCollection !== null) assignOutputs(owner, loop, outputsOf(step, owner, state));
   keepRuns(step, owner, node);
-  step.callsInDoubt.endRace(() => {
-    keepUnfinished(step, owner);
-    const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
-    if (state.isParted && others.length < state.active) step.requireParts();
-    if (!unwind(step, owner.scope, others)) removeInside(step, owner);
-  });
+  keepUnfinished(step, owner);
+  const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
+  if (state.isParted && others.length < state.active) step.requireParts();
+  if (!unwind(step, owner.scope, others)) removeInside(step, owner);
   step.complete(owner);
 }
 
 /** Returns the run's output. If the loop fills several lists, that is a list with one value for each. */
 function outputOf(step: Step, run: LiveToken, loop: MultiInstanceLoop): Value {
   const { outputElement, moreOutputs } = loop;
+  if (run.scope.writes.marks !== null) markOutputs(run, loop);
   // Variables named `event` or `header` must not be hidden by the message that answered the run.
   if (outputElement !== undefined)
     return asStored(run.scope, evaluate(step, siteOf(run.scope, run.elementId), outputElement));
@@ -340,6 +342,12 @@ function outputOf(step: Step, run: LiveToken, loop: MultiInstanceLoop): Value {
     variable === null ? null : (lookUp(run.scope, variable) ?? null),
   );
   return moreOutputs === undefined ? (values[0] ?? null) : values;
+}
+
+function markOutputs({ scope, elementId }: LiveToken, loop: MultiInstanceLoop): void {
+  const ofElement = loop.outputElement && markOf(siteOf(scope, elementId), loop.outputElement);
+  for (const { list, variable } of outputsOfLoop(loop))
+    markPath(scope, [list], ofElement ?? (variable === null ? CLEAN : markOfVariable(scope, variable)));
 }
 
 function assignOutputs({ scope }: LiveToken, loop: MultiInstanceLoop, outputs: readonly Value[]): void {

@@ -3,7 +3,6 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
-import { noteTimer } from '../calls/overtaken-calls.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, define } from '../data/scope-variables.ts';
@@ -35,7 +34,7 @@ export function messageOccurs(
       throw new InvariantError(`a ${node.kind} makes no call`);
     }
     // If the response was matched by an alias and not by the request's key, the request is still open and must be withdrawn.
-    if (wait.idempotencyKey !== key) step.withdrawWait(wait, true);
+    if (wait.idempotencyKey !== key) step.withdrawWait(wait);
     else step.satisfyWait(wait);
     step.complete(holder);
     takeRequest(step, holder, message);
@@ -60,7 +59,6 @@ export function messageOccurs(
 /** Triggers a timer event that is due. The timeouts and retries of calls are handled elsewhere. BPMN 2.0.2 §13.5.1, §10.5.5. */
 export function timerOccurs(step: Step, wait: WaitOf<'timer'>): void {
   const holder = step.holderOf(wait);
-  noteTimer(step, holder);
   const node = nodeOf(holder, wait);
   // A timer's row is deleted when it fires, so a cycle continues as a new wait with a new id.
   step.satisfyWait(wait);

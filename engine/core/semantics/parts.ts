@@ -9,7 +9,6 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
-import { forgetOverview } from '../calls/overtaken-calls.ts';
 import { shareInputs } from '../calls/shared-inputs.ts';
 import { warnIfWide, widthOf } from '../calls/wide-loops.ts';
 import { ownContext } from '../data/scope-variables.ts';
@@ -153,5 +152,4 @@ function mergeParts(step: Step, owner: LiveToken): void {
   for (const id of ids) step.parts.delete(id);
   for (const scope of step.scopes.values())
     if (scope.partId !== null && ids.has(scope.partId)) scope.partId = null;
-  forgetOverview(step);
 }

@@ -11,6 +11,7 @@ import {
   type SubProcess,
 } from '../../../definitions/model/model.ts';
 import { withoutPaths } from '../calls/start-paths.ts';
+import { noteSkippedWork } from '../compensation/unknown-drops.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Graph } from '../state/graph.ts';
@@ -34,6 +35,7 @@ export function beginProcessAt(step: Step, scope: LiveScope, given: Position): v
   }
   if (position.timers !== undefined) (step.placement ??= new Placement()).setTimers(scope, position.timers);
   beginScopeAt(step, scope, position);
+  noteSkippedWork(step, scope, position.elementIds);
 }
 
 /** Puts tokens at the given elements of a newly opened scope, and arms its event sub-processes. @throws ElementFailure */

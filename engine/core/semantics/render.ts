@@ -4,8 +4,13 @@ import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts
 import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/model/variables/template-names.ts';
 import { evaluate, evaluateOver, resolve, tryAhead } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
-import { takeAnswer } from '../data/take-answer.ts';
+import { receiverOfAnswer, takeAnswer } from '../data/take-answer.ts';
 import { sentValue } from '../messages/sent-value.ts';
+import { markReceiver } from '../secrets/arrivals.ts';
+import { markOfTemplate } from '../secrets/expression-marks.ts';
+import { CLEAN } from '../secrets/mark.ts';
+import { markPath } from '../secrets/scope-marks.ts';
+import { readerWithParams } from '../secrets/site-marks.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { replyBody, sendReply } from './replies.ts';
@@ -29,8 +34,19 @@ export function render(
     const value = find(name);
     return value === undefined ? value : sentValue(step, token, value);
   });
-  if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
-  if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
+  const { scope } = token;
+  const mark =
+    scope.writes.marks === null
+      ? CLEAN
+      : markOfTemplate(template, readerWithParams(token, node.params, params));
+  if (gives === 'text') {
+    markPath(scope, [RENDERED_TEXT], mark);
+    assign(scope, RENDERED_TEXT, result);
+  }
+  if (gives === 'variables' || node.outputVariable !== null) {
+    markReceiver(scope, receiverOfAnswer(node, { payload: result }), result, mark);
+    takeAnswer(step, token, node, result);
+  }
   if (send !== null && isReply) tryAhead(step, token, node.reply);
   // A retry would send the message again, so a reply that breaks its schema must fail before it.
   if (send !== null && isReply && node.reply?.schemaName !== undefined) replyBody(step, token, node.reply);

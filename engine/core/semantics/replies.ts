@@ -16,6 +16,7 @@ import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
+import { markReply } from '../secrets/requests.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
@@ -58,6 +59,7 @@ export function sendReply(
   const given = { contentType: definition.contentType, body: replyBody(step, token, definition) };
   const { contentType, body } = replyContent(step, definition.isVerbatim ? verbatim(given) : given);
   const reply = { elementId: token.elementId, contentType, headers, body };
+  markReply(token, definition);
   if (!step.tracksRequests) {
     step.effects.push({ kind: 'reply', ...reply });
     return;

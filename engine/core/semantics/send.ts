@@ -1,12 +1,7 @@
 /** Sends an instance's messages to the outbox. */
 import type { Value } from '../../../definitions/data/values/value.ts';
-import { METHOD_HEADER, READING_METHODS } from '../../../definitions/model/connector.ts';
 import type { SendDefinition } from '../../../definitions/model/model.ts';
-import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
-import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import { digestOf, type SentRequest } from '../calls/calls-in-doubt.ts';
-import { doubtOvertakenCalls } from '../calls/overtaken-calls.ts';
-import { auditSend } from '../data/audit.ts';
+import { auditValue } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
@@ -15,8 +10,9 @@ import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import { sizeOf } from '../data/value-size.ts';
-import { quotable } from '../hiding/secret-texts.ts';
 import { hasStableKeys, nextPlace } from '../keys/places.ts';
+import { markOfBody, markRequest } from '../secrets/requests.ts';
+import { quotable } from '../secrets/site-marks.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -85,38 +81,13 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   };
   const message = outgoingMessage(step, scope, channelsAt(step, scope)?.outgoingOf?.(channel), effect);
   const sent = message === effect ? effect : { ...effect, ...message };
-  holdRepetition(step, token, sent);
-  emitSend(
-    step,
-    scope,
-    fairnessKey === null ? sent : { fairnessKey, ...sent },
-    auditSend(step, scope, scope.graph.node(elementId), body, definition.body),
-  );
-}
-
-/** Returns the request's digest if it goes over HTTP and may have an effect, so that it must keep its key while in doubt. Otherwise null. */
-export function digestForDoubt(step: Step, scope: LiveScope, request: SentRequest): string | null {
-  const channel = channelsAt(step, scope)?.outgoingOf?.(request.channel);
-  if (transportKindOf(channel) !== http || onlyReads(channel, request)) return null;
-  return digestOf(request, channel);
-}
-
-/**
- * A request that only reads may go, since that is how a model asks for an outcome.
- * @throws ElementFailure, NeedsParts, NeedsRequests
- */
-export function holdRepetition(step: Step, token: LiveToken, request: SentRequest): void {
-  const { callsInDoubt, context } = step;
-  if (callsInDoubt.overtakenBelow === 0 && callsInDoubt.all.length === 0) return;
-  const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
-  if (onlyReads(channel, request)) return;
-  if (callsInDoubt.overtakenBelow > 0 && transportKindOf(channel) === http)
-    doubtOvertakenCalls(step, token, request, channel);
-  if (callsInDoubt.all.length > 0) callsInDoubt.hold(context, token, request, channel);
-}
-
-function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequest): boolean {
-  return channel?.effect !== 'once' && READING_METHODS.includes(headers[METHOD_HEADER] ?? '');
+  const keyed = fairnessKey === null ? sent : { fairnessKey, ...sent };
+  const mark = markOfBody(token, definition.body);
+  const request = { input: value, mark, body: sent.body, headers: definition.headers };
+  const marked =
+    scope.writes.marks && markRequest(token, { ...request, channel: channels?.definitionOf?.(channel) });
+  const audited = auditValue(scope, scope.graph.node(elementId), value, mark);
+  emitSend(step, scope, marked === null ? keyed : { secrets: marked.secrets, ...keyed }, audited);
 }
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {
@@ -138,7 +109,7 @@ function declaredChannel(
   if (channels === undefined || channels.has(channel)) return channel;
   throw new ElementFailure(
     'SUTRA.CORE.CHANNEL_UNKNOWN',
-    `the destination of ${token.elementId} is ${quotable(step, token, destination, channel)}, and the package declares no channel of that name that can be sent to`,
+    `the destination of ${token.elementId} is ${quotable(token, destination, channel)}, and the package declares no channel of that name that can be sent to`,
   );
 }
 

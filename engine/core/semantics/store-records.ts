@@ -2,6 +2,7 @@
  * Reads and writes the records of data stores. BPMN 2.0.2 §10.4.1.
  *
  * - A record is read and written inside the turn, and the turn reads its own writes.
+ * - A record keeps the marks of what was written, because another package may read it.
  * - For `expect="unchanged"` the snapshot keeps the revision of each record as it was last read. A revision has the number
  *   of writes and the time of the last, so a record that was deleted and created again has a different revision.
  */
@@ -14,6 +15,10 @@ import { evaluate } from '../data/evaluate.ts';
 import { countCopy } from '../data/scope-variables.ts';
 import { equalValues } from '../data/value-equality.ts';
 import { sentValue } from '../messages/sent-value.ts';
+import type { Mark, Secrets } from '../secrets/mark-types.ts';
+import { atPath, CLEAN, fieldOf as markOfField, hidden, withField } from '../secrets/mark.ts';
+import { secretsOf } from '../secrets/requests.ts';
+import { causeIn, markOfRecord } from '../secrets/scope-marks.ts';
 import type { RecordKey } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRecord } from '../state/incomplete.ts';
@@ -26,16 +31,33 @@ const MAX_REVISIONS = 10_000;
 
 const checkedStores = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
+interface MarkedValue {
+  readonly value: Value;
+  readonly mark: Mark;
+}
+
 /** Reads a data store's record, or one field of it. @throws ElementFailure, NeedsRecord */
-export function readStore(step: Step, token: LiveToken, reference: StoreReference): Value {
+export function readStore(step: Step, token: LiveToken, reference: StoreReference): MarkedValue {
   const key = keyOf(step, token, reference, false);
   const record = recordAt(step, key);
   if (checkedStoresOf(token.scope.graph.process).has(key.store)) noteRevision(step, key);
-  return reference.field === null ? record : fieldOf(record, reference, reference.field);
+  const [mark, { field }] = [markAt(step, token, key), reference];
+  if (field === null) return { value: record, mark };
+  const { marks } = token.scope.writes;
+  return {
+    value: fieldOf(record, reference, field),
+    mark: marks === null ? CLEAN : markOfField(mark, field, marks.names),
+  };
 }
 
 /** Writes a data store's record, or one field of it, after checking any `expect`. @throws ElementFailure, NeedsRecord */
-export function writeStore(step: Step, token: LiveToken, reference: StoreReference, value: Value): void {
+export function writeStore(
+  step: Step,
+  token: LiveToken,
+  reference: StoreReference,
+  value: Value,
+  mark: Mark,
+): void {
   const { store, field, expect } = reference;
   const wanted = keyOf(step, token, reference, true);
   const record = field === null && expect === null ? null : recordAt(step, wanted);
@@ -56,11 +78,40 @@ export function writeStore(step: Step, token: LiveToken, reference: StoreReferen
     countCopy(token.scope, context);
     next = { ...context, [field]: next };
   }
-  putRecord(step, wanted, next);
+  const whole = field === null ? mark : markWithField(step, token, wanted, field, { value, mark });
+  // An instance that hides everything would hide the record for good, so it leaves that to the models.
+  const keepsMarks = whole !== null && wanted.table === undefined && token.scope.writes.marks?.isAll !== true;
+  putRecord(step, wanted, next, keepsMarks ? secretsOf(token.scope, next, whole) : undefined);
 }
 
-export function putRecord(step: Step, { store, key, table }: RecordKey, value: Value): void {
-  const write = { kind: 'recordWritten', store, key, value, ...(table && { table }) } as const;
+/** Any field of a record without marks may be secret. So a public field leaves it unmarked (null), and a secret one hides all of it. */
+function markWithField(
+  step: Step,
+  token: LiveToken,
+  key: RecordKey,
+  field: string,
+  written: MarkedValue,
+): Mark | null {
+  if (recordAt(step, key) === null || keptSecretsAt(step, key) !== undefined)
+    return withField(markAt(step, token, key), field, written.mark);
+  const secret = causeIn(token.scope, atPath([field], written.mark), { [field]: written.value });
+  return secret === null ? null : hidden(secret);
+}
+
+export function putRecord(
+  step: Step,
+  { store, key, table }: RecordKey,
+  value: Value,
+  secrets?: Secrets,
+): void {
+  const write = {
+    kind: 'recordWritten',
+    store,
+    key,
+    value,
+    ...(table && { table }),
+    ...(secrets && { secrets }),
+  } as const;
   step.openRecords().add(write);
   step.effects.push(write);
 }
@@ -74,6 +125,15 @@ export function recordAt(step: Step, key: RecordKey): Value {
   const record = step.records?.writesOf(key).at(-1) ?? { value: step.context.records?.get(key) };
   if (record.value === undefined) throw new NeedsRecord(key);
   return record.value;
+}
+
+function markAt(step: Step, { scope }: LiveToken, key: RecordKey): Mark {
+  return recordAt(step, key) === null ? CLEAN : markOfRecord(scope, key.store, keptSecretsAt(step, key));
+}
+
+function keptSecretsAt(step: Step, key: RecordKey): Secrets | undefined {
+  const written = step.records?.writesOf(key).at(-1);
+  return written ? written.secrets : step.context.records?.secretsOf(key);
 }
 
 /** Returns the record's revision as it will be stored, or undefined if there is no such record. */

@@ -21,6 +21,7 @@ import { assignAll } from '../data/scope-variables.ts';
 import { withAllowedAssignee } from '../data/user-task-facts.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutLocals } from '../local-variables.ts';
+import { WITHHELD_TEXT } from '../secrets/masking.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange } from '../state/snapshot.ts';
@@ -104,7 +105,7 @@ function makeChange(
         kind: 'userTaskDone',
         tokenId: token.id,
         user,
-        title: task.title ?? null,
+        title: task.titleHiddenBy === undefined ? (task.title ?? null) : WITHHELD_TEXT,
         ...(summary && { summary }),
       });
     step.satisfyWait(wait);

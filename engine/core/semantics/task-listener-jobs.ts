@@ -11,10 +11,11 @@ import { codeHeaders } from '../data/code-work.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
+import { markOfBody, markRequest } from '../secrets/requests.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { emitSend, newIdempotencyKey } from './send.ts';
+import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
 export type TaskWait = Extract<Wait, { readonly kind: 'user-task' }>;
 
@@ -155,5 +156,14 @@ export function sendLastJob(step: Step, token: LiveToken, listener: ServiceTask,
     deadlineMs: null,
     terminalWait: null,
   } as const;
-  emitSend(step, token.scope, effect, undefined);
+  const { body } = effect;
+  const channel = channelsAt(step, scope)?.definitionOf?.(effect.channel);
+  const marked = markRequest(token, {
+    input: body,
+    mark: markOfBody(token, null),
+    body,
+    headers: [own, job.code],
+    channel,
+  });
+  emitSend(step, scope, marked === null ? effect : { secrets: marked.secrets, ...effect }, undefined);
 }

@@ -3,10 +3,9 @@ import type { EndEvent, IntermediateThrowEvent, ThrowDefinition } from '../../..
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
 import { keepStoppedSteps } from '../compensation/nested-compensation.ts';
-import { auditComputed } from '../data/audit.ts';
 import { evaluateName, tryAhead } from '../data/evaluate.ts';
 import { unwind } from '../depth-first/unwinding.ts';
-import { noteThrown } from '../hiding/secret-texts.ts';
+import { causeOf } from '../secrets/site-marks.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -62,10 +61,9 @@ export function computedCode(
   step: Step,
   token: LiveToken,
   { computedCode: expression }: CodeOptions,
-): Pick<BpmnError, 'code' | 'shownCode'> | null {
+): Pick<BpmnError, 'code' | 'codeHiddenBy'> | null {
   if (expression === undefined) return null;
   const code = evaluateName(step, token, expression, 'code');
-  noteThrown(step, token, expression, code);
-  const shownCode = auditComputed(step, token.scope, code, expression);
-  return shownCode === code ? { code } : { code, shownCode };
+  const cause = causeOf(token, expression);
+  return cause === null ? { code } : { code, codeHiddenBy: cause };
 }

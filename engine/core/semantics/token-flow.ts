@@ -1,10 +1,11 @@
 /** Moves tokens over sequence flows, and ends tokens and scopes. */
 import { isEventSubProcess, type SequenceFlow } from '../../../definitions/model/model.ts';
 import { setInstanceResult } from '../calls/call-results.ts';
+import { holdEnd } from '../calls/holds.ts';
 import { returnEarly } from '../calls/returned-flows.ts';
 import { wrapFlow } from '../compensation/called-flows.ts';
 import { keepInside } from '../compensation/compensation-records.ts';
-import { continueCompensation, undoLateResults } from '../compensation/compensation.ts';
+import { continueCompensation } from '../compensation/compensation.ts';
 import { interruptedFlowsOf } from '../compensation/interrupted-flows.ts';
 import { keepUnfinished } from '../compensation/nested-compensation.ts';
 import { ownContext } from '../data/scope-variables.ts';
@@ -14,7 +15,7 @@ import { pathsOfSplit } from '../keys/places.ts';
 import { hasReturned, isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
-import { removeTokensOf } from './interrupt.ts';
+import { removeTokensOf, tokensOfFlow } from './interrupt.ts';
 
 /** Moves the token over the first flow, and creates a token for each other flow. With no flow the token ends. BPMN 2.0.2 §13.3.1. */
 export function takeFlows(step: Step, token: LiveToken, flows: readonly SequenceFlow[]): void {
@@ -63,7 +64,7 @@ export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
   step.removeToken(token);
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
-  if (scope.tokens.size === 0)
+  if (scope.tokens.size === 0 || (step.interruptedCalls !== null && tokensOfFlow(scope).length === 0))
     endScope(step, scope, token.compensating?.isTerminating === true ? 'terminated' : 'completed');
   else if (
     scope.waits.length > 0 &&
@@ -92,10 +93,9 @@ export function terminateScope(
   scope: LiveScope,
   outcome: 'completed' | 'terminated' = 'terminated',
 ): void {
-  step.callsInDoubt.endRace(() => {
-    for (const token of scope.tokens) keepUnfinished(step, token);
-    removeTokensOf(step, scope);
-  });
+  const tokens = tokensOfFlow(scope);
+  for (const token of tokens) keepUnfinished(step, token);
+  removeTokensOf(step, scope, tokens);
   endScope(step, scope, outcome);
 }
 
@@ -106,9 +106,9 @@ export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
   return node?.kind === 'subProcess' && node.variant.kind === 'adHoc';
 }
 
-/** Ends a scope that holds no token any more, after its end listeners and the undoing of its late results. */
+/** Ends a scope that holds no token any more, once its interrupted calls are settled and its end listeners have run. */
 export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 'terminated'): void {
-  if (undoLateResults(step, scope, outcome)) return;
+  if (holdEnd(step, scope, outcome)) return;
   const listenerIds = endListenersOfScope(scope);
   if (listenerIds.length === 0) {
     closeScope(step, scope, outcome);
@@ -128,6 +128,8 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
     for (const flow of interruptedFlowsOf(step)) step.removeScope(flow);
     step.endedAs = endedAs;
   } else if (kind === 'handler' || (kind === 'called' && owner.compensating !== null)) {
+    // A compensation in any part may have waited for that call.
+    if (step.interruptedCalls?.endUndo(scope) === true) step.requireParts();
     step.removeScope(scope);
     continueCompensation(step, owner);
   } else if (kind === 'restored') {

@@ -1,4 +1,5 @@
 /** The codes that `advance` puts into refusals and failures. The registry of codes checks that they form a `CodeTable`. */
+import { callCodes } from '../calls/call-codes.ts';
 
 /** Without `--seen-from`, the command would set the caller's variable for a step of a called flow. */
 const WITH_SET = 'with `sutra instance set <id> --seen-from <element> <name>=<json>`';
@@ -71,29 +72,6 @@ export const coreCodes = {
     meaning: 'The timer or the user task is no longer open.',
     remedy: 'Nothing was changed, and nothing is to be done: another event ended the wait first.',
   },
-  'SUTRA.CORE.REPORT_OVERDUE': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning:
-      'The handler of an interrupted call has outlasted its lock, and compensation waits for its report. The engine no longer raises this incident, but a stored one stays open until then.',
-    remedy:
-      'The report closes the incident. If the handler hangs, end it, look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`. Give its requests a timeout.',
-  },
-  'SUTRA.CORE.OUTCOME_UNKNOWN': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning: 'An interrupted call may have had its effect, or has succeeded too late to be undone.',
-    remedy:
-      'Any compensation that needs the call waits. Look for the idempotency key at the target of the call, then run `sutra instance resolve` with `--undo` or `--let-go`. If the instance has ended, undo the effect yourself and use `--let-go`.',
-  },
-  'SUTRA.CORE.CALL_NOT_RESOLVABLE': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning:
-      'The instance has no such call with an unknown outcome, or the given result is one for which the call throws an error.',
-    remedy:
-      'Nothing was changed. `sutra instance show` lists the interrupted calls with their numbers and states.',
-  },
   'SUTRA.USER_TASK.NOT_ASSIGNED': {
     httpStatus: 409,
     retry: 'after-change',
@@ -159,7 +137,8 @@ export const coreCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning: 'An administrator has blocked the instance. A block is permanent.',
-    remedy: 'Nothing was changed. The instance can be read and cancelled, and nothing else.',
+    remedy:
+      'Nothing was changed. The instance can only be read, or ended with `sutra instance cancel <id> --abandon`.',
   },
   'SUTRA.CORE.INSTANCE_ENDED': {
     httpStatus: 409,
@@ -533,63 +512,7 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the throwing element. Add a boundary error event, or remove the cause and retry.',
   },
-  'SUTRA.CALL.OUTCOME_UNKNOWN': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning:
-      'A call has ended while its request over HTTP may have had its effect. Either no handler catches its timeout, or a later step could repeat its work and has sent nothing. Only a retry or a move by its id lets the instance send again.',
-    remedy:
-      'Look the request up at the service. If nothing happened, or the failed step does other work, `sutra instance retry <id>` sends that step’s request under a new key. Otherwise go on after the step with `sutra instance move`.',
-  },
-  'SUTRA.CALL.TIMEOUT': {
-    httpStatus: 422,
-    retry: 'after-change',
-    meaning:
-      'No answer came to a channel call within its q:timeout, and no boundary event catches this code.',
-    remedy:
-      'The request was withdrawn. Look at the workers or the remote service of the channel; a retry sends a fresh request.',
-  },
-  'SUTRA.CORE.CALL_NOT_RENEWABLE': {
-    httpStatus: 409,
-    retry: 'never',
-    meaning: 'A task from another engine’s model cannot get a new input.',
-    remedy:
-      'Nothing was changed. Retry the task. If its process has the rule `handsOutCurrentVariables`, its worker gets the current variables.',
-  },
-  'SUTRA.CORE.REQUEST_IN_DOUBT': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning:
-      'An attempt of the request may have had its effect, so it cannot be replaced by one with a new idempotency key.',
-    remedy:
-      'Nothing was changed. Look the request up at its service. If the work is done, resolve the delivery. Otherwise repeat the step with `sutra instance move`.',
-  },
-  'SUTRA.CORE.REQUEST_IN_FLIGHT': {
-    httpStatus: 409,
-    retry: 'safe',
-    meaning: 'The request is being sent, so it cannot be replaced by one with a new idempotency key.',
-    remedy: 'Nothing was changed. Try again when the attempt has ended.',
-  },
-  'SUTRA.CORE.CALL_NOT_RETRIED': {
-    httpStatus: 409,
-    retry: 'never',
-    meaning: 'An attempt of a call was reported as failed, and the call has no q:retry.',
-    remedy: 'Nothing was changed. Repair the cause and retry the task or the delivery, which is kept.',
-  },
-  'SUTRA.CALL.FAILED': {
-    httpStatus: 422,
-    retry: 'after-change',
-    meaning:
-      'A call could not be delivered, or its function threw, as often as its q:retry allows, and no boundary event catches that.',
-    remedy:
-      'The message says why the last attempt failed. Remove the cause and retry the instance: it begins with a first attempt.',
-  },
-  'SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING': {
-    httpStatus: 422,
-    retry: 'never',
-    meaning: 'The answer is to an attempt of a call that has failed; another one is or will be made.',
-    remedy: 'Nothing was changed. Answer the later attempt, which has a key of its own.',
-  },
+  ...callCodes,
 } as const;
 
 export type CoreCode = keyof typeof coreCodes;

@@ -8,7 +8,7 @@ import type { UndoIncident } from './effect.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
 import type { DueHandler, LiveToken } from './live-state.ts';
 import { withChunk } from './long-lists.ts';
-import type { CompensationRecord, Snapshot } from './snapshot.ts';
+import type { CompensationRecord, DroppedUndo, Snapshot } from './snapshot.ts';
 import { storageSizes } from './storage-sizes.ts';
 
 /** A few records of this `memorySize` become a chunk too, or each turn would parse and serialise them. The number is a guess. */
@@ -35,6 +35,11 @@ export class CompensationBook {
   readonly startedIds: number[] = [];
   /** While tokens are being removed on a command or for a caught error, this is the operator or the token that has thrown. */
   cause: 'operator' | LiveToken | null = null;
+  /** The dropped work that no running activity holds (compensation/dropped-undo.ts). */
+  dropped: readonly DroppedUndo[] | null;
+  /** The tokens whose activities have got a record for their own handler in this turn, each with the call on which that depends. */
+  covered: Map<number, number | null> | null = null;
+  readonly #knowsDrops: boolean;
   /** The records that can be compensated, by scope id and in order of completion. It is created on first use and has no empty list. */
   #ready: Map<number, CompensationRecord[]> | null = null;
   /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
@@ -43,6 +48,8 @@ export class CompensationBook {
   constructor(snapshot: Snapshot) {
     const { compensations = [], parts = [] } = snapshot;
     this.values = new UndoValues(snapshot);
+    this.dropped = snapshot.dropped ?? null;
+    this.#knowsDrops = snapshot.knowsDrops === true;
     for (const record of compensations) this.#put(record);
     for (const part of parts) for (const record of part.compensations ?? []) this.#put(record);
   }
@@ -97,8 +104,18 @@ export class CompensationBook {
     return taken;
   }
 
-  dropScope(scopeId: number): void {
-    this.#ready?.delete(scopeId);
+  takeDropped(): readonly DroppedUndo[] {
+    const entries = this.dropped ?? [];
+    this.dropped = null;
+    return entries;
+  }
+
+  /** Adds to a snapshot what the book holds beside the records. */
+  addTo(snapshot: Snapshot): Snapshot {
+    let stored = this.values.addTo(snapshot);
+    if (snapshot.status === 'completed' || snapshot.status === 'terminated') return stored;
+    if (this.dropped !== null) stored = { dropped: this.dropped, ...stored };
+    return this.#knowsDrops ? { knowsDrops: true, ...stored } : stored;
   }
 
   /** Lists all compensation records, in order of completion. */

@@ -3,8 +3,9 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { MigrationNote } from '../migration/notes/note.ts';
+import type { RequestSecrets, Secrets } from '../secrets/mark-types.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
-import type { Failure, InstanceStatus, FormerName, NamedValue, Snapshot } from './snapshot.ts';
+import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
 
 export type Effect =
   | SendEffect
@@ -13,7 +14,27 @@ export type Effect =
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
   | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
-  /** A person has completed a user task. The title and the summary have no sensitive value. */
+  /**
+   * The call's timeout has passed while an attempt runs. That attempt is not disturbed, and no other follows. If it ends without
+   * a result, the wait is fired like a timer.
+   */
+  | {
+      readonly kind: 'callOverdue';
+      readonly idempotencyKey: string;
+      readonly waitId: number;
+      readonly partId: number | null;
+    }
+  /**
+   * The call waits for a person, so its idle task or delivery is out of attempts, and gets an incident unless it has an open one.
+   * It loses its deadline, so that a retry can send it again under its key.
+   */
+  | {
+      readonly kind: 'callStalled';
+      readonly idempotencyKey: string;
+      /** Without a doubt, the incident is that of a request which is out of attempts. */
+      readonly isInDoubt: boolean;
+    }
+  /** A person has completed a user task. The title is null if it is hidden. */
   | {
       readonly kind: 'userTaskDone';
       readonly tokenId: number;
@@ -28,6 +49,8 @@ export type Effect =
       readonly isOpen: boolean;
       /** The call was a step of a compensation handler. */
       readonly undo?: UndoIncident;
+      /** The call was not interrupted, and its token still waits (calls/awaited-outcomes.ts). */
+      readonly waiting?: 'overdue' | 'unanswered' | 'unanswerable';
     }
   | {
       readonly kind: 'timerSet';
@@ -42,7 +65,9 @@ export type Effect =
   | {
       readonly kind: 'signalThrown';
       readonly name: string;
+      readonly isNameHidden?: true;
       readonly payload: Value;
+      readonly secrets?: Secrets;
       readonly elementId: string;
       /** With `stable-keys`, the keys of the instances that the signal starts follow from this place. */
       readonly place?: string;
@@ -50,7 +75,11 @@ export type Effect =
   /** A wait of this process has received the published message. */
   | { readonly kind: 'publicationReceived'; readonly processId: string }
   /** A new value to write to a record of a data store. */
-  | (Omit<RecordKey, 'isForUpdate'> & { readonly kind: 'recordWritten'; readonly value: Value })
+  | (Omit<RecordKey, 'isForUpdate'> & {
+      readonly kind: 'recordWritten';
+      readonly value: Value;
+      readonly secrets?: Secrets;
+    })
   /** The instance runs a process of another deployment, which must stay until the instance has ended. */
   | { readonly kind: 'deploymentCalled'; readonly deploymentId: string }
   /** No snapshot has the last variables of a scope that has ended, but its subject keys must be indexed. */
@@ -64,6 +93,10 @@ export type Effect =
       readonly elementId: string;
       /** The wait to fire when the task is out of attempts, or null if the new model does not catch that error. */
       readonly terminalWait: SendEffect['terminalWait'];
+      /** The new model declares this secret, which the request may hold anywhere. */
+      readonly newSecret?: string;
+      /** The new model guards the call. */
+      readonly isGuarded?: true;
     }
   /** An administrator has blocked the instance. The commit stores the reason, and the instance's tasks lose their locks. */
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
@@ -76,7 +109,8 @@ export type Effect =
 
 /** Describes an interrupted undo step. The lists have the id of each step once for every time that it had yet to run. */
 export interface UndoIncident {
-  readonly state: 'calling' | 'failed' | 'waiting';
+  /** `dropped` stands for no step, but for the work that a cancellation cannot undo. */
+  readonly state: 'calling' | 'failed' | 'waiting' | 'dropped';
   readonly failureCode: string | null;
   /** These undo steps can no longer run. */
   readonly lostIds: readonly string[];
@@ -110,16 +144,21 @@ export interface SendEffect {
   readonly registeredName: string | null;
   /** The instant after which no attempt may start (`q:timeout`), or null. */
   readonly deadlineMs: number | null;
-  /** A send's body quotes this many sensitive values. It may outlive them, so a view that recognises fewer withholds all of it. */
-  readonly quotedCount?: number;
-  /** The instance has sensitive values. The row says so, because a replica may not have heard of the package that declares them. */
-  readonly hasSecrets?: true;
-  /** A call of such an instance has encoded these values in its URL, headers or body, where a search would miss them. They are not stored. */
-  readonly unencoded?: readonly Value[];
-  /** Compensation can undo the call, so its outcome matters even after an interruption. */
-  readonly isUndoable?: true;
+  /** Every request of an instance with marks has this, even if it holds no secret. */
+  readonly secrets?: RequestSecrets;
+  /** The call is guarded, so its outcome matters even after an interruption. */
+  readonly isGuarded?: true;
+  /** An attempt that runs at `deadlineMs` may finish, so its worker is not told of that time. */
+  readonly outlastsDeadline?: true;
   /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */
-  readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
+  readonly terminalWait: TerminalWait | null;
+}
+
+export interface TerminalWait {
+  readonly waitId: number;
+  readonly partId: number | null;
+  /** A handler names SUTRA.CALL.OUTCOME_UNKNOWN, so the wait is also fired for an unknown outcome under `effect: once`. */
+  readonly catchesUnknown?: true;
 }
 
 /** A called instance has begun, was migrated, or has ended (called-instance.ts). */
@@ -134,6 +173,7 @@ export interface CalledInstanceEffect {
   readonly processId: string;
   readonly status: Exclude<InstanceStatus, 'failed'>;
   readonly businessKey: string | null;
+  readonly isBusinessKeyHidden?: true;
 }
 
 export interface AliasEffect {
@@ -142,6 +182,7 @@ export interface AliasEffect {
   readonly deploymentId: string;
   readonly name: string;
   readonly value: string;
+  readonly isSecret?: true;
   readonly isUnique: boolean;
   readonly onConflict: 'reject' | 'correlate';
   readonly elementId: string;
@@ -163,21 +204,13 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
   readonly event:
     | 'conditionNull'
     | 'expressionFailed'
-    | 'businessKeyHidden'
     | 'zoneSent'
-    | 'tinySecret'
-    | 'secretKeysShown'
-    | 'resultShown'
-    | 'answerComputed'
-    | 'nameShown'
-    | 'optionsUnlisted'
     | 'wideLoop'
     | 'joinStuck'
     | 'replyShared'
     | 'ceilingApplied'
     | 'commandWarning'
-    | 'migrationNote'
-    | 'responseCannotCome';
+    | 'migrationNote';
   readonly note?: MigrationNote;
 }
 
@@ -194,7 +227,8 @@ export interface HistoryEffect {
     | 'flowTaken'
     | 'sent'
     | 'responseAwaited'
-    | 'leftInDoubt'
+    | 'held'
+    | 'callAbandoned'
     | 'attemptFailed'
     | 'attemptStarted'
     | 'errorThrown'
@@ -209,7 +243,6 @@ export interface HistoryEffect {
     | 'lateSuccess'
     | 'lateFailure'
     | 'outcomeUnknown'
-    | 'undoSkipped'
     | 'undoInterrupted'
     | 'undoLeft'
     | 'undoUnchanged'
@@ -249,12 +282,6 @@ export type AdvanceResult =
       readonly kind: 'advanced';
       readonly snapshot: Snapshot;
       readonly effects: readonly Effect[];
-      /** These sensitive values may no longer be in the snapshot. The lists are absent if the instance has no sensitive data. */
-      readonly formerValues?: readonly (readonly NamedValue[])[];
-      /** The turn must run again if any of these names was not yet sensitive (hiding/copies.ts, hiding/computed/cut-secrets.ts). */
-      readonly copyNames?: readonly FormerName[];
-      /** The turn must run again with these texts among its secrets, because they may quote a transient one (hiding/sent-secrets.ts). */
-      readonly suspectTexts?: readonly NamedValue[];
     }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`

@@ -7,11 +7,14 @@ import type { CoreCode } from './codes.ts';
  */
 export class ElementFailure extends Error {
   readonly code: CoreCode;
+  /** This is set if the message withholds something. */
+  readonly hiddenMessage: string | undefined;
 
-  constructor(code: CoreCode, message: string) {
+  constructor(code: CoreCode, message: string, hiddenMessage?: string) {
     super(message);
     this.name = 'ElementFailure';
     this.code = code;
+    this.hiddenMessage = hiddenMessage;
   }
 }
 

@@ -1,6 +1,12 @@
 /** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
+import {
+  catchesCompensation,
+  sharesUndoSteps,
+  undoableCallsOf,
+  undoesLateResults,
+} from '../../../definitions/model/calls/undoable-calls.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import { NO_MARKS, type ElementMarks } from '../../../definitions/model/element-marks.ts';
 import {
@@ -19,12 +25,6 @@ import {
 } from '../../../definitions/model/model.ts';
 import { isReply } from '../../../definitions/model/paths.ts';
 import type { Rules } from '../../../definitions/model/rules.ts';
-import {
-  catchesCompensation,
-  sharesUndoSteps,
-  undoableCallsOf,
-  undoesLateResults,
-} from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
@@ -88,6 +88,8 @@ export class Graph {
   readonly compensatesWithoutSnapshots: boolean;
   /** Whether the process undoes its remaining interrupted calls before it ends. They may be those of a called flow. */
   readonly undoesLateResults: boolean;
+  /** Whether the process has undo steps, or calls a process that may have some. */
+  readonly mayOweUndo: boolean;
   /** The calls that compensation can undo after an interruption, by element id. It is null if the process does not undo such calls. */
   readonly undoableCalls: ReadonlyMap<string, readonly Activity[]> | null;
   /** The process's call activities, or null if the process cannot run inside a separately stored part of a parallel loop. */
@@ -122,6 +124,7 @@ export class Graph {
     // A flow of another package may leave undo steps too. The rules of flows change nothing else for a caller that has none of its own.
     this.hasNestedCompensation = isSaga || (nodes.some(isCall) && !nodes.some(catchesCompensation));
     this.undoesLateResults = isSaga || nodes.some(isCall);
+    this.mayOweUndo = nodes.some((node) => isCall(node) || catchesCompensation(node));
     this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
     this.mayReply = nodes.some((node) => isCall(node) || isReply(node));

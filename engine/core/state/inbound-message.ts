@@ -1,6 +1,7 @@
 /** A message as the core receives it. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type { Secrets } from '../secrets/mark-types.ts';
 
 export interface InboundMessage {
   readonly payload: Value;
@@ -16,6 +17,10 @@ export interface InboundMessage {
   /** If the sender waits for a reply, this names its request. A repetition of the message has the same id. */
   readonly requestId?: string;
   readonly scoped?: ScopedResult;
+  /** A message of the engine's own has the marks of its sender. One that a token has taken has those that it got on arrival. */
+  readonly secrets?: Secrets;
+  /** The task was completed without a result, so the payload is its own request, and `secrets` has the marks of that. */
+  readonly isEcho?: true;
   /** Set if the payload is a map of a worker's variables, and must not be taken as one result value. */
   readonly isNamed?: true;
   /** The codec's validation result. It is absent if the codec found no issue and nothing reads the raw body. */

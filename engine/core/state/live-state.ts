@@ -8,7 +8,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import type { ReplacedSecrets } from '../hiding/replaced-secrets.ts';
+import type { InstanceMarks } from '../secrets/instance-marks.ts';
 import type { Graph } from './graph.ts';
 import { withChunk } from './long-lists.ts';
 import { hasUndoWork, Overwrites } from './overwrites.ts';
@@ -16,8 +16,8 @@ import type {
   CaughtError,
   CompensationGroup,
   CompensationRecord,
+  DroppedUndo,
   Ending,
-  FormerNames,
   LoopState,
   Part,
   Scope,
@@ -62,10 +62,6 @@ export interface LiveScope {
   complexGateways: Map<string, ReadonlySet<string>> | null;
   /** For route coverage, a process's scope counts how many flows of each route it has taken. */
   routes: Map<string, number> | null;
-  /** Only the root of a migrated instance has these. */
-  formerNames?: FormerNames;
-  /** This is created on first use, in an instance with sensitive data. */
-  replacedSecrets?: ReplacedSecrets;
   /** Only the root has this set, once the instance is cancelled with compensation (cancel.ts). */
   isCancelling: boolean;
   place: string | null;
@@ -88,7 +84,7 @@ export interface LiveToken {
   compensating: LiveCompensation | null;
   /** The message whose `header` and `event` the expressions of the token's present node may name. */
   message: InboundMessage | null;
-  /** The idempotency key of the call that the message has answered. */
+  /** The idempotency key of the call that the message has answered, or that has timed out. */
   callKey: string | null;
   /** The payload that only the output mappings of the token's event see (data/ordered-mappings.ts). */
   heldPayload: Context | null;
@@ -96,6 +92,7 @@ export interface LiveToken {
   ending: Ending | null;
   requests: readonly string[] | null;
   caught: readonly CaughtError[] | null;
+  dropped: readonly DroppedUndo[] | null;
   place: string | null;
   /** The scope's main path is the empty string. */
   path: string;
@@ -103,7 +100,7 @@ export interface LiveToken {
 
 export interface Writes {
   count: number;
-  /** Units of the turn's budget for copies of contexts. */
+  /** Units of the turn's budget for copies of contexts, and for new paths. */
   copyUnits: number;
   /** The changes for which conditions have still to be evaluated. Only depth-first processes with conditional events note them. */
   changes: VariableChange[] | null;
@@ -111,7 +108,8 @@ export interface Writes {
   updates: VariableChange[] | null;
   /** This is null unless the instance keeps earlier values for undo steps. */
   overwrites: Overwrites | null;
-  hasSecrets: boolean;
+  /** This is null until the instance meets a secret. */
+  marks: InstanceMarks | null;
 }
 
 export interface VariableChange {
@@ -136,7 +134,6 @@ export interface LiveLoop {
   isParted: boolean;
   hasUndoInParts: boolean;
   sharedInputs: readonly Value[];
-  heedingCalls: NonNullable<LoopState['heedingCalls']> | null;
   place: string | null;
 }
 
@@ -146,6 +143,7 @@ export interface LiveCompensation {
   /** An interruption in this turn has put these records back, before their handlers could start. */
   returned?: readonly DueHandler[];
   readonly isTerminating?: boolean | undefined;
+  readonly isBesideFlow?: boolean | undefined;
   readonly isDetached: boolean;
 }
 
@@ -233,6 +231,7 @@ export function liveToken(
     ending: null,
     requests: scope.owner?.requests ?? null,
     caught: null,
+    dropped: null,
     place: null,
     path: '',
   };
@@ -326,7 +325,7 @@ export function loadState(
     changes: null,
     updates: null,
     overwrites: null,
-    hasSecrets: false,
+    marks: null,
   };
   const load = (
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
@@ -419,12 +418,13 @@ function loadToken(state: LiveState, stored: Token): void {
   token.ending = stored.ending ?? null;
   token.requests = stored.requests ?? null;
   token.caught = stored.caught ?? null;
+  token.dropped = stored.dropped ?? null;
   token.place = stored.place ?? null;
   token.path = stored.path ?? '';
   if (stored.loop !== undefined) token.loop = liveLoop(stored.loop);
   if (stored.compensating !== undefined) {
-    const { groups, isDetached, isTerminating } = stored.compensating;
-    token.compensating = { groups: [...groups], isDetached: isDetached === true, isTerminating };
+    const { groups, isDetached } = stored.compensating;
+    token.compensating = { ...stored.compensating, groups: [...groups], isDetached: isDetached === true };
   }
   state.tokens.set(token.id, token);
   token.scope.tokens.add(token);
@@ -448,7 +448,6 @@ function liveLoop(loop: LoopState): LiveLoop {
     isParted: isParted === true,
     hasUndoInParts: loop.hasUndoInParts === true,
     sharedInputs: loop.sharedInputs ?? [],
-    heedingCalls: loop.heedingCalls ?? null,
     place: loop.place ?? null,
   };
 }
@@ -477,7 +476,10 @@ export function storedToken(token: LiveToken): Token {
   const plain: Token = { id, scopeId: token.scope.id, elementId, state, arrivedByFlowId };
   let stored = token.requests === null ? plain : { requests: token.requests, ...plain };
   if (token.caught !== null) stored = { caught: token.caught, ...stored };
+  if (token.dropped !== null) stored = { dropped: token.dropped, ...stored };
   if (token.place !== null) stored = { place: token.place, ...stored };
+  if (token.callKey !== null && state === 'waiting' && token.phase === 'entering')
+    stored = { callKey: token.callKey, ...stored };
   if (token.path !== '') stored = { path: token.path, ...stored };
   if (
     state !== 'failed' &&
@@ -500,6 +502,7 @@ export function storedToken(token: LiveToken): Token {
             groups: compensating.groups,
             ...(compensating.isDetached ? { isDetached: true } : {}),
             ...(compensating.isTerminating === true ? { isTerminating: true } : {}),
+            ...(compensating.isBesideFlow === true ? { isBesideFlow: true } : {}),
           },
         }),
   };
@@ -523,7 +526,6 @@ function storedLoop(loop: LiveLoop, isInPart: boolean): LoopState {
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
     ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
-    ...(loop.heedingCalls !== null && { heedingCalls: loop.heedingCalls }),
     ...(loop.place !== null && { place: loop.place }),
   };
 }

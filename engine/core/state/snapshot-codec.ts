@@ -13,9 +13,9 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import {
   encodeValue,
+  formatUnknown,
   parseWithValues,
   stringifyWithValues,
-  formatUnknown,
 } from '../../../definitions/data/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { withoutSharedInputs, withSharedInputs } from '../calls/shared-inputs.ts';
@@ -72,10 +72,10 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     compensations: snapshot.compensations,
     undoValues: snapshot.undoValues,
     overwrites: snapshot.overwrites,
+    dropped: snapshot.dropped,
+    knowsDrops: snapshot.knowsDrops,
     interruptedCalls: snapshot.interruptedCalls,
     callsInDoubt: snapshot.callsInDoubt,
-    overtakenBelow: snapshot.overtakenBelow,
-    timerBelow: snapshot.timerBelow,
     undoDeploymentIds: snapshot.undoDeploymentIds,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,
@@ -85,6 +85,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     isCancelling: snapshot.isCancelling,
     failure: snapshot.failure,
     deadlineIds: snapshot.deadlineIds,
+    marks: snapshot.marks,
     quotedValues: snapshot.quotedValues,
     formerNames: snapshot.formerNames,
     trace: snapshot.trace,

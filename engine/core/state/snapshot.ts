@@ -17,6 +17,7 @@ import type { TraceContext } from '../../../base/http/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import type { StoredMarks } from '../secrets/instance-marks.ts';
 import type { CoreCode } from './codes.ts';
 import type { InboundMessage } from './inbound-message.ts';
 import type { InterruptedCall, ProcessReference } from './interrupted-call.ts';
@@ -44,13 +45,13 @@ export interface Snapshot {
   readonly undoValues?: readonly (readonly [name: string, value: Value])[];
   /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
   readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
+  /** No running activity holds this dropped work (compensation/dropped-undo.ts). */
+  readonly dropped?: readonly DroppedUndo[];
+  /** All dropped work is listed. Only a model with `mayOweUndo` has the flag, and lacks it if an earlier release began the instance. */
+  readonly knowsDrops?: true;
   readonly interruptedCalls?: readonly InterruptedCall[];
-  /** No request may repeat these calls (calls/calls-in-doubt.ts). */
+  /** Only releases before 0.9.0 stored these (calls/stored-doubts.ts). */
   readonly callsInDoubt?: readonly CallInDoubt[];
-  /** An event has come since the calls below this wait id began (calls/overtaken-calls.ts). */
-  readonly overtakenBelow?: number;
-  /** A timer has fired since the calls below this wait id began. */
-  readonly timerBelow?: number;
   /** Flows of these other deployments have left steps to undo, so each turn needs their models. */
   readonly undoDeploymentIds?: readonly string[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
@@ -69,9 +70,11 @@ export interface Snapshot {
   readonly failure: Failure | null;
   /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */
   readonly deadlineIds?: readonly number[];
-  /** The instance's data quotes these sensitive values, whose variables have gone or are in a part (hiding/quoted-values.ts). */
-  readonly quotedValues?: readonly NamedValue[];
-  readonly formerNames?: FormerNames;
+  /** This is absent if the instance has met no secret. */
+  readonly marks?: StoredMarks;
+  /** Only releases before 0.9.0 stored these two, in an instance with secrets. Its next turn drops them (secrets/snapshot-marks.ts). */
+  readonly quotedValues?: unknown;
+  readonly formerNames?: unknown;
   /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
   readonly trace?: TraceContext;
   /** The ends that the instance has reached, if all are known. The commit carries these on too (commit/apply/reached-ends.ts). */
@@ -130,8 +133,9 @@ export interface Token {
    * work, and makes its assignments and its reply. `leaving` only chooses the outgoing flows.
    */
   readonly failedIn?: 'entering' | 'completing' | 'leaving';
-  /** A failed token keeps this much of its message or answer (data/kept-message.ts), and the idempotency key of the answered call. */
+  /** A failed token keeps this much of its message or answer (data/kept-message.ts). */
   readonly message?: InboundMessage;
+  /** The idempotency key of the answered call. Before its element, the token has that of a call which timed out, to use it again. */
   readonly callKey?: string;
   /** The loop's progress. It is set while the token waits for the runs of a looping activity. */
   readonly loop?: LoopState;
@@ -145,6 +149,8 @@ export interface Token {
   readonly requests?: readonly string[];
   /** The path has caught these errors, and may throw them again. */
   readonly caught?: readonly CaughtError[];
+  /** This work was dropped inside the activity, whose own handler may yet cover it. */
+  readonly dropped?: readonly DroppedUndo[];
   /** With stable keys, this is the last place that the visit has used (keys/places.ts). */
   readonly place?: string;
   /** The path is absent on the scope's main path (K3 in keys/places.ts). */
@@ -166,10 +172,10 @@ export interface BpmnError {
   readonly uncaughtAs: CoreCode;
   /** Set if the message comes from a worker or an expression. It says whether the history may show it or must withhold it. */
   readonly reported?: 'shown' | 'withheld';
-  /** People get this text in place of the message, which may quote a sensitive value of its request. The flow gets the message. */
-  readonly shownMessage?: string | undefined;
-  /** People get this in place of a code that quotes such a value. */
-  readonly shownCode?: string;
+  /** Readers do not get the message, because it came from this secret. The flow does. */
+  readonly messageHiddenBy?: string;
+  /** The same holds for `workerCode`, or without one for `code`. */
+  readonly codeHiddenBy?: string;
   /** A worker has sent these variables along, and they have been set where the error was thrown. */
   readonly variableNames?: readonly string[];
 }
@@ -225,8 +231,6 @@ export interface LoopState {
   readonly hasUndoInParts?: true;
   /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). */
   readonly sharedInputs?: readonly Value[];
-  /** Sums up the calls in the parts that heed doubt, for the turns that lack them (calls/overtaken-calls.ts). */
-  readonly heedingCalls?: HeedingCalls;
   /** With stable keys, the places of the runs follow from this one. */
   readonly place?: string;
 }
@@ -277,13 +281,32 @@ export interface CompensationRecord {
   readonly place?: string;
 }
 
+/** Runs of an activity whose undo steps no compensation can reach. The ids are those of the model of the time. */
+export interface DroppedUndo {
+  readonly processId: string;
+  readonly elementId: string;
+  readonly stepIds: readonly string[];
+  readonly count: number;
+  /**
+   * A cancellation with compensation raises an incident for work that is `owed`. Work is `released` if the model or an operator has
+   * gone on without it, if its file is another engine's, or once it has that incident. `doubtful` work may not have been done.
+   */
+  readonly kind: 'owed' | 'released' | 'doubtful';
+  /** The entry stands for the token's own activity, which still runs. */
+  readonly isUnfinished?: true;
+  /** A handler covers the work after all if this interrupted call has succeeded. */
+  readonly callId?: number;
+}
+
 export interface CompensationState {
   /** The groups of compensation handlers that have yet to run. The last group runs next. */
   readonly groups: readonly CompensationGroup[];
   /** Set if the throw event does not wait for the handlers. This token was then created only to run them, and ends with them. */
   readonly isDetached?: true;
-  /** Set if the token undoes interrupted calls after a terminate event, so that its scope must still end as terminated. */
+  /** Set if the token outlasts a terminate event, so that its scope must still end as terminated. */
   readonly isTerminating?: true;
+  /** Set if the token undoes a late success beside the flow (compensation/late-successes.ts). */
+  readonly isBesideFlow?: true;
 }
 
 /** Handlers that run at the same time. */
@@ -306,6 +329,8 @@ interface WaitBase {
   readonly elementId: string;
   /** The index of the node's trigger that the wait is for. It is absent for the first trigger. */
   readonly trigger?: number;
+  /** The name of the awaited message or signal came from a secret. */
+  readonly isNameHidden?: true;
 }
 
 /** One attempt of a call: 1 is the first. The key is the idempotency key of its request. */
@@ -347,15 +372,14 @@ export type Wait =
       readonly kept?: KeptOutcome;
       /** The service has taken the request with this HTTP status, and the call waits for a later response. */
       readonly acceptedWith?: number;
-      /**
-       * A request over HTTP has this if it may have an effect, so that its repetition can be recognised (calls/calls-in-doubt.ts).
-       * Such a call is said to heed doubt. A digest that was added after the request had left tells only the `bind`.
-       */
-      readonly digest?: string;
-      /** At this sequence number, a person let the requests beside the call go (calls/overtaken-calls.ts). */
-      readonly confirmedAt?: number;
-      /** A timer around the call has fired, and no person has let requests go since. */
-      readonly isLate?: boolean;
+      /** The request has held this secret, so its answer is hidden. */
+      readonly secret?: string;
+      /** The request is a GET or HEAD on a channel that computes its method. */
+      readonly onlyReads?: true;
+      /** The timeout has passed while an attempt was running, and the call awaits its outcome (calls/awaited-outcomes.ts). */
+      readonly isOverdue?: true;
+      /** The call itself has an incident, because its attempt has outlasted its lock too, or no answer has come. */
+      readonly incident?: 'overdue' | 'unanswered';
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })
@@ -372,34 +396,19 @@ export type Wait =
   /** A conditional event, which fires when its condition becomes true. `wasTrue` is the result of the last evaluation. */
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
-  | (WaitBase & { readonly kind: 'ad-hoc' });
-
-export interface HeedingCalls {
-  /** None of the calls has a smaller wait id, unless a person has let the requests beside it go since. */
-  readonly fromId: number;
-  readonly channels: readonly string[];
-  /** The hosts of those channels. Null stands for any host. */
-  readonly hosts: readonly (string | null)[];
-}
+  | (WaitBase & { readonly kind: 'ad-hoc' })
+  /** The token waits until the interrupted calls around it are settled (calls/holds.ts). With `retry`, that attempt is due. */
+  | (WaitBase & { readonly kind: 'hold'; readonly before: 'request' | 'end'; readonly retry?: CallAttempt });
 
 /** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface CallInDoubt {
   /** The id of the call's wait. It is 0 if a migration has put the call in doubt, and null if the call stands for others too. */
   readonly id: number | null;
-  /** The token that has made the call, or the one that it holds. */
+  /** The token that has made the call, or the one that has failed because it could repeat it. */
   readonly tokenId: number;
-  /** The module of the package that has made the call, or the instance's own once it no longer calls that flow. */
-  readonly module?: string;
-  readonly processId: string;
   readonly elementId: string;
   readonly channel: string;
   readonly idempotencyKey: string;
-  readonly digest: string;
-  /**
-   * Says which work the call belongs to. Each parallel loop around it gives a pair of the loop's token id and the item's index.
-   * The pair of group 0 has the scope id of the undo handler that made the call, or 0 if none did.
-   */
-  readonly runs: readonly (readonly [group: number, run: number])[];
 }
 
 /** A change of a user task that waits for its listeners. The token currently waits for the job of the listener at `index`. */
@@ -432,43 +441,16 @@ export interface KeptRequest {
 }
 
 /** A BPMN error that a worker reports. */
-export interface CallError extends Pick<BpmnError, 'shownMessage' | 'shownCode'> {
+export interface CallError {
   readonly code: string;
   readonly message: string | null;
   readonly variables: Context;
 }
 
-/** A sensitive value as lower-case text, with the name of its variable. */
-export type NamedValue = readonly [text: string, name: string, field?: ShortField];
-
-/** Marks a short field of a sensitive object, which is recognised in fewer places (hiding/short-fields.ts). */
-export interface ShortField {
-  readonly key: string;
-  /** The instance's ordinary data has the same word, so a text quotes the field only if it names the key or the variable. */
-  readonly isCommon?: true;
-  /** A stored text may have joined the value to other characters (hiding/embedded-values.ts). */
-  readonly isJoined?: true;
-}
-
-/** The instance hides these names although its model does not, as after a migration (hiding/former-names.ts). */
-export interface FormerNames {
-  readonly variables: readonly FormerName[];
-  /** The old model has built the requests of the calls below this id, and they may hold a secret under these names. */
-  readonly requests?: { readonly names: readonly string[]; readonly beforeId: number };
-}
-
-export interface FormerName {
-  readonly processId: string;
-  readonly name: string;
-  readonly isComputed: boolean;
-  /** The name may hold a copy of a tiny secret, or of this field of one (hiding/copies.ts). It stays for the instance's life. */
-  readonly copyOf?: { readonly field: string | null };
-}
-
 export interface AliasValue {
   readonly name: string;
   readonly value: string;
-  /** The instance has registered this key from a sensitive variable, so no view shows it. */
+  /** The key came from a secret, so no view shows it. */
   readonly isSecret?: true;
 }
 
@@ -481,6 +463,8 @@ export interface ReplyAddress {
 export interface Failure {
   readonly code: string;
   readonly message: string;
+  /** The message without anything withheld, for those who may reveal secrets. */
+  readonly hiddenMessage?: string;
   readonly elementId: string;
   readonly tokenId: number | null;
   readonly atMs: number;

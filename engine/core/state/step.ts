@@ -8,17 +8,16 @@
  * - The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { Value } from '../../../definitions/data/values/value.ts';
-import type { Context } from '../../../definitions/data/values/value.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
+import { dropScope, leaveActivity } from '../compensation/dropped-undo.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
 import { storedContents } from '../data/stored-contents.ts';
-import type { ReadOperand } from '../hiding/computed/shown-results.ts';
-import type { CutSecrets } from '../hiding/read-secrets.ts';
-import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
 import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
+import { addDeclaredNames } from '../secrets/scope-marks.ts';
+import { marksOfTurn } from '../secrets/snapshot-marks.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
@@ -28,6 +27,7 @@ import { graphOf, type Graph } from './graph.ts';
 import { historyEffect, type HistoryFields } from './history-effect.ts';
 import { NeedsParts } from './incomplete.ts';
 import { InterruptedCallBook } from './interrupted-call-book.ts';
+import { callOfWait } from './interrupted-call.ts';
 import {
   addChild,
   holderOf,
@@ -44,16 +44,7 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type {
-  AliasValue,
-  Failure,
-  InstanceStatus,
-  NamedValue,
-  Scope,
-  Snapshot,
-  Wait,
-  WaitOf,
-} from './snapshot.ts';
+import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait, WaitOf } from './snapshot.ts';
 import type { AdvanceContext, Stimulus } from './stimulus.ts';
 import { takeReady, TokenQueue } from './token-queue.ts';
 
@@ -98,9 +89,10 @@ export class Step {
   recordCount = 0;
   readonly aliases: AliasValue[];
   readonly compensations: CompensationBook;
-  /** The interrupted calls that compensation may undo. It is null until the instance has one. */
+  /** The book is null until the instance has an interrupted call. */
   interruptedCalls: InterruptedCallBook | null;
-  readonly callsInDoubt: CallsInDoubt;
+  /** Set while an operator's command removes tokens, and gives up the outcomes of their calls. */
+  abandonsCalls = false;
   undoDeploymentIds: Snapshot['undoDeploymentIds'];
   /** Scopes in which an inclusive join may have become ready. */
   readonly changedScopes = new Set<LiveScope>();
@@ -135,12 +127,6 @@ export class Step {
   readonly #clearedTimerIds: number[] = [];
   /** The keys of calls that were made and withdrawn in this turn, and so are never sent. The set is created on first use. */
   #unsentKeys: Set<string> | null = null;
-  /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
-  endedScopes: LiveScope[] | null = null;
-  cutSecrets: CutSecrets | null = null;
-  operands: Map<string, ReadOperand> | null = null;
-  /** Set if the stimulus is known to have texts that may quote a transient secret (hiding/sent-secrets.ts). */
-  suspectTexts: readonly NamedValue[] | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;
@@ -167,19 +153,11 @@ export class Step {
     this.scopes = scopes;
     this.waits = waits;
     this.parts = parts;
-    this.callsInDoubt = new CallsInDoubt(tokens, snapshot);
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
-    if (snapshot.formerNames !== undefined) root.formerNames = snapshot.formerNames;
-    if ((snapshot.quotedValues ?? snapshot.formerNames) !== undefined || hasSensitiveScope(scopes.values()))
-      this.#expectSecrets();
+    root.writes.marks = marksOfTurn(snapshot, scopes.values());
     root.isCancelling = snapshot.isCancelling === true;
-  }
-
-  #expectSecrets(): void {
-    this.endedScopes ??= [];
-    this.root.writes.hasSecrets = true;
   }
 
   /** Charges the turn's budget for the contexts that were copied since the last call. */
@@ -247,6 +225,7 @@ export class Step {
     arrivedByFlowId: string | null,
     phase: Phase = 'entering',
   ): void {
+    leaveActivity(this, token);
     this.tokens.delete(token.id);
     this.agenda?.remove(token.id);
     token.id = this.allocate();
@@ -285,7 +264,7 @@ export class Step {
       writes: this.root.writes,
     });
     this.scopes.set(id, scope);
-    if (graph.process.sensitiveNames !== undefined) this.#expectSecrets();
+    if (called !== undefined) addDeclaredNames(scope);
     addChild(owner, scope);
     // A scope with another parent serves compensation, and gets the place of its record.
     if (options.parent === undefined && hasStableKeys(scope)) placeScope(scope);
@@ -306,7 +285,7 @@ export class Step {
     this.tokens.delete(token.id);
     token.scope.tokens.delete(token);
     this.changedScopes.add(token.scope);
-    this.compensations.takePending(token.id);
+    leaveActivity(this, token);
   }
 
   /** Removes a scope that has no tokens, together with its waits and its compensation records. */
@@ -314,10 +293,10 @@ export class Step {
     if (scope.tokens.size > 0) throw new InvariantError(`scope ${scope.id} still has tokens`);
     this.withdrawWaits(scope);
     this.scopes.delete(scope.id);
-    this.endedScopes?.push(scope);
     this.changedScopes.delete(scope);
     scope.owner?.childScopes?.delete(scope);
-    this.compensations.dropScope(scope.id);
+    dropScope(this, scope, outcome === 'completed');
+    this.interruptedCalls?.leave(scope);
     this.#records?.end(scope, false);
     if (isCalledInstance(scope)) this.effects.push(calledInstanceEffect(scope, outcome));
     const { deploymentId, variables } = scope;
@@ -424,18 +403,19 @@ export class Step {
     if (!this.waits.delete(wait.id)) throw new InvariantError(`there is no wait ${wait.id}`);
     holder.waits = holder.waits.filter((other) => other.id !== wait.id);
     if (wait.kind === 'call') this.agenda?.release(holder.id);
+    if (wait.kind === 'call' && wait.incident !== undefined) this.closeIncident(wait, holder);
     this.changedScopes.add('tokens' in holder ? holder : holder.scope);
   }
 
-  /**
-   * Removes a wait that is no longer wanted, and clears its timer or withdraws its request.
-   * @param isAnswered a call's response has come by another way than its request
-   * @throws NeedsRequests
-   */
-  withdrawWait(wait: Wait, isAnswered = false): void {
+  /** Closes the incident of a call that still waits, or has just stopped waiting. */
+  closeIncident(wait: WaitOf<'call'>, holder: LiveToken | LiveScope): void {
+    const call = callOfWait(processScopeOf('tokens' in holder ? holder : holder.scope).id, wait);
+    this.effects.push({ kind: 'callIncident', call, isOpen: false });
+  }
+
+  /** Removes a wait that is no longer wanted, and clears its timer or withdraws its request. */
+  withdrawWait(wait: Wait): void {
     const isNew = wait.id >= this.before.nextSequence;
-    if (wait.kind === 'call' && !isNew && !isAnswered && this.callsInDoubt.isInDoubt(this.context, wait))
-      this.leaveInDoubt(wait);
     this.satisfyWait(wait);
     if (wait.kind === 'timer' && !isNew) this.#clearedTimerIds.push(wait.id);
     if (wait.kind !== 'call') return;
@@ -446,15 +426,6 @@ export class Step {
 
   withdrawWaits(holder: LiveToken | LiveScope): void {
     for (const wait of holder.waits) this.withdrawWait(wait);
-  }
-
-  /** Notes that the instance goes on although a call's request may have had its effect. The call's wait must still exist. */
-  leaveInDoubt(wait: WaitOf<'call'>): void {
-    if (this.callsInDoubt.has(wait.id)) return;
-    const token = this.holderOf(wait);
-    if ('tokens' in token) throw new InvariantError(`the call ${wait.id} has no token`);
-    this.callsInDoubt.add(this.context, token, wait);
-    this.historyIn(token.scope, 'leftInDoubt', wait.elementId, { idempotencyKey: wait.idempotencyKey });
   }
 
   // --- effects -----------------------------------------------------------------------------------
@@ -536,18 +507,16 @@ export class Step {
       snapshot = { compensations: main.compensations, ...snapshot };
     const { undoDeploymentIds } = this;
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
-    if (this.endedAs === null) snapshot = this.callsInDoubt.addTo(snapshot);
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
-    snapshot = this.compensations.values.addTo(snapshot);
+    snapshot = this.compensations.addTo(snapshot);
     snapshot = this.root.writes.overwrites?.addTo(snapshot) ?? snapshot;
-    snapshot = this.interruptedCalls?.finish(snapshot, this.effects) ?? snapshot;
+    snapshot = this.interruptedCalls?.finish(snapshot, this.scopes, this.effects) ?? snapshot;
     const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;
     if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };
-    const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
-    if (this.endedScopes === null) return result;
-    const scopes = [...this.scopes.values(), ...this.endedScopes];
-    return withHiddenValues(result, this, scopes);
+    const { marks } = this.root.writes;
+    if (marks !== null) snapshot = { marks: marks.stored(), ...snapshot };
+    return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 
   /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */

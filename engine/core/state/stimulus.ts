@@ -8,11 +8,13 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
 import type { PersonNames, UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { HistorySummary } from '../migration/history-summary.ts';
+import type { StoredMarks } from '../secrets/instance-marks.ts';
+import type { Secrets } from '../secrets/mark-types.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
-import type { Doubt, RequestState } from './interrupted-call.ts';
+import type { RequestState } from './interrupted-call.ts';
 import type { Position } from './position.ts';
-import type { AliasValue, CallError, ReplyAddress, Snapshot } from './snapshot.ts';
+import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
 
 export type { DedupKey, InboundMessage, ScopedResult } from './inbound-message.ts';
 
@@ -30,6 +32,7 @@ export type Stimulus =
       readonly message: InboundMessage | null;
       /** The signal's payload, if a signal starts the instance. */
       readonly signal?: Value;
+      readonly signalSecrets?: Secrets;
       readonly variables: Context;
       readonly replyTo: ReplyAddress | null;
       /** A unique alias to register. While the instance runs, it keeps a second one with this key from starting. */
@@ -44,8 +47,8 @@ export type Stimulus =
       readonly skippedStart?: { readonly nodeId: string; readonly trigger: number; readonly payload: Value };
       /** The person whose request starts the instance. */
       readonly startedBy?: string | null;
-      /** The variables come from another instance, which hid these. */
-      readonly secrets?: Pick<Snapshot, 'formerNames' | 'quotedValues'>;
+      /** The variables come from another instance, which had these marks. */
+      readonly marks?: StoredMarks;
     }
   /**
    * A message for a wait on `channel`. The wait is found by `key`, the idempotency key of a request, or by `aliases`. If the
@@ -71,7 +74,13 @@ export type Stimulus =
   /** An operator fires the timer now, whenever it is due. A cycle keeps its later times. */
   | { readonly kind: 'fireTimer'; readonly waitId: number }
   /** A signal from outside the instance, which satisfies all waits for it. Only the commit reads `trace`. */
-  | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
+  | {
+      readonly kind: 'signal';
+      readonly name: string;
+      readonly payload: Value;
+      readonly secrets?: Secrets;
+      readonly trace?: TraceContext;
+    }
   /** The worker of the call that waits under `key` reports a BPMN error. */
   | (CallError & {
       readonly kind: 'callError';
@@ -95,22 +104,22 @@ export type Stimulus =
       readonly key: string;
       readonly code: string;
       readonly message: string;
-      readonly shownMessage?: CallError['shownMessage'];
-      readonly shownCode?: string;
       /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
       readonly isTerminal?: true;
-      /** The request may have had its effect. A call over HTTP must then not be repeated under a new key. */
+      /** The request may have had its effect. A guarded call must then not be repeated under a new key. */
       readonly isInDoubt?: true;
+      readonly hasResultAfterStop?: true;
       readonly isKept?: true;
       readonly minDelayMs?: number;
-      readonly doubt?: Doubt;
     }
   | (UserTaskCommand & {
       readonly kind: 'completeUserTask';
       readonly variables: Context;
       /** These note the types that the client has given the variables. The fields of an `output` have none. */
       readonly notes?: Context;
-      /** The list of completed tasks shows this. The core only hides its sensitive values. */
+      /** The person was shown this secret, so their answer is hidden. */
+      readonly secret?: string;
+      /** The list of completed tasks shows this. */
       readonly summary?: Context;
     })
   /** A null assignee leaves the task unassigned. */
@@ -142,21 +151,24 @@ export type Stimulus =
       readonly elementId?: string | undefined;
       readonly variables: Context;
     }
-  /** An operator settles an interrupted call: it is compensated with the given result, or not at all if `undo` is null. */
+  /**
+   * An operator gives a call with an incident its result, or says with null that it has none. An interrupted call is then undone or
+   * let go. A call that still waits goes on, or times out.
+   */
   | {
       readonly kind: 'resolveCall';
       readonly interruptedCallId: number;
       readonly undo: { readonly result: Value } | null;
     }
-  /** Run the failed elements again, after the cause is gone. With `leavesDoubt`, a call that may have had its effect refuses that. */
-  | { readonly kind: 'retry'; readonly leavesDoubt?: true }
+  /** Run the failed elements again, after the cause is gone. */
+  | { readonly kind: 'retry' }
   /** An operator moves tokens to other elements. `variables` are first written to the root scope. */
   | {
       readonly kind: 'move';
       readonly moves: readonly Move[];
       readonly variables: Context;
-      /** The move is one of many, so nobody has looked at this instance's calls in doubt. */
-      readonly leavesDoubt?: true;
+      /** The move may leave unsettled calls behind. Otherwise it is refused for them. */
+      readonly abandons?: boolean | undefined;
     }
   /** An operator cancels and starts activities in a called instance, or in the root if `callId` is 0. `variables` are written first. */
   | {
@@ -346,6 +358,8 @@ export interface RecordReader {
   get(key: RecordKey): Value | undefined;
   /** Returns the record's write count and last write time, which is null for this commit. Returns undefined if it is not loaded. */
   revisionOf(key: RecordKey): { readonly rev: number; readonly atMs: number | null } | undefined;
+  /** Returns the marks that a loaded record has kept, if any. */
+  secretsOf(key: RecordKey): Secrets | undefined;
   /** Describes a known problem with a record in a package's table, such as `cannot be read`, or returns null. */
   problemWith(key: RecordKey, isWrite: boolean): string | null;
 }

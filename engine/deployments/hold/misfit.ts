@@ -6,7 +6,7 @@ import { isActivity, type FlowNode, type ProcessDefinition } from '../../../defi
 import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { callTarget } from '../../core/calls/call-target.ts';
 import { sourceOf } from '../../core/data/correlation.ts';
-import type { ProcessOf } from '../../core/hiding/snapshot-values.ts';
+import type { ProcessOf } from '../../core/secrets/snapshot-marks.ts';
 import { hasFrames } from '../../core/state/loop-facts.ts';
 import type { CompensationRecord, Part, Scope, Snapshot, Token, Wait } from '../../core/state/snapshot.ts';
 
@@ -151,6 +151,8 @@ function expectedOfWait(wait: Wait, node: FlowNode, waits: readonly Wait[]): str
       const fits = source !== null && (source.computedName !== undefined || source.channel === wait.channel);
       return fits ? null : `a wait for a message on the channel ${wait.channel}`;
     }
+    case 'hold':
+      return null;
     case 'signal':
       return trigger === 'signal' ? null : 'a wait for a signal';
     case 'condition':

@@ -10,12 +10,12 @@ import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import { runInSlices } from '../../../base/steps.ts';
 import type { PackageAccess } from '../../../config/package-access.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../../definitions/model/package-model.ts';
 import { deployedFiles } from '../../../definitions/package/identity.ts';
 import { packageSteps, type PackageDraft } from '../../../definitions/package/package.ts';
 import { changeFindings } from '../../../definitions/package/report/changes.ts';
 import { withProofs } from '../../../definitions/package/report/proofs.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { Scope } from '../../ports/scope.ts';
 import { readDeploymentFiles } from '../../store/deployments.ts';
 import { afterCommit } from '../../store/driver/connection-errors.ts';
@@ -183,20 +183,22 @@ function labelChange({ tenant, module, version }: RepairTarget, { identity }: Pa
 
 /** If the present files do not compile, the summary that was stored when they last did knows the hidden names too. */
 function uncovered({ summary }: RepairTarget, present: Present, { processes }: PackageModel): string | null {
-  const stored = present.model === null && summary !== null ? hiddenNamesIn(summary) : [];
-  const hidden = new Set(declaredSensitiveNames(processes.values()));
-  const lost = new Set(stored.filter((name) => !hidden.has(name)));
-  for (const [id, process] of present.processes) {
-    const next = processes.get(id);
-    const kept = next === undefined ? hidden : new Set(declaredSensitiveNames([next]));
-    for (const name of declaredSensitiveNames([process])) if (!kept.has(name)) lost.add(name);
-  }
+  const stored = present.model === null && summary !== null ? declaredNamesIn(summary) : [];
+  const namesIn = (all: Iterable<ProcessDefinition>): readonly string[] =>
+    [...all].flatMap(({ secrets }) => secrets?.names ?? []);
+  const kept = namesIn(processes.values());
+  const lost = new Set(
+    [...stored, ...namesIn(present.processes.values())].filter((name) => !kept.includes(name)),
+  );
   if (lost.size === 0) return null;
   return `the files would show ${[...lost].join(', ')}, which it hides; declare each with sensitive: true`;
 }
 
-function hiddenNamesIn(text: string): readonly string[] {
-  return (JSON.parse(text) as { summary?: Partial<VersionSummary> }).summary?.hiddenNames ?? [];
+/** An earlier release has also listed computed names in `hiddenNames`. */
+function declaredNamesIn(text: string): readonly string[] {
+  const { processSecrets, hiddenNames = [] } =
+    (JSON.parse(text) as { summary?: Partial<VersionSummary> }).summary ?? {};
+  return processSecrets?.flatMap(({ declaredSecrets }) => declaredSecrets) ?? hiddenNames;
 }
 
 function searchChange({ searchable }: RepairTarget, model: PackageModel): string | null {

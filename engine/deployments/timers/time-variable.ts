@@ -6,9 +6,9 @@ import { askedAt, destinationOf, sendsOf } from '../../../definitions/model/chan
 import { requestExpressionsOf } from '../../../definitions/model/connector.ts';
 import type { FlowNode } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { mentionsOf } from '../../../definitions/model/variables/mentions.ts';
 import { expressionsOf, namesReadIn } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { processesStartedBy } from '../../../definitions/package/calls.ts';
-import { mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
 
 const TIME_VARIABLE = 'scheduledAt';

@@ -8,11 +8,11 @@ import type { ChannelDefinition, PackageModel } from '../../../definitions/model
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { evaluateAlone } from '../../core/data/evaluate.ts';
 import { messageOn } from '../../core/data/outgoing-message.ts';
+import { isNamedCode } from '../../core/secrets/named-codes.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { RaisedIncident } from '../../ports/work-event.ts';
 import type { QueuedGroup } from '../../store/notices.ts';
 import { JOB_ELEMENT } from '../../store/runs/jobs.ts';
-import { isNamedCode } from '../named-codes.ts';
 
 export type Notice = Readonly<Record<(typeof NOTICE_FIELDS)[number], Value>> & {
   readonly incidentId: string;

@@ -12,10 +12,12 @@ import { sha256 } from '../../../base/sha256.ts';
 import { toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import type { SourceDefinition } from '../../../definitions/model/model.ts';
+import type { ProcessDefinition, SourceDefinition } from '../../../definitions/model/model.ts';
 import { dedupKeyOf, withKey } from '../../codec/dedup.ts';
+import { InstanceMarks, NO_MARKS } from '../../core/secrets/instance-marks.ts';
+import type { Mark } from '../../core/secrets/mark-types.ts';
+import { isClean, join } from '../../core/secrets/mark.ts';
 import type { InputName } from '../../deployments/hidden-inputs.ts';
-import { secretSourcesOf } from '../../deployments/secret-sources.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { readStartRequest } from '../../store/instances/start-requests.ts';
 import { isOtherContent, keyContentOf, mayBeRepeat, type KeyContent } from '../../turns/content-digest.ts';
@@ -26,7 +28,7 @@ import { turnFor, type StartTarget, type SubmitTurn, type TurnKey } from '../../
 import { commandCause } from '../command-cause.ts';
 import { startOf, startTarget, type Requester, type StartedProcess } from '../process-starts.ts';
 import type { PublicationDeps } from '../publications.ts';
-import { requestContentOf } from './request-content.ts';
+import { markOfComputed, markOfRedacted, requestContentOf } from './request-content.ts';
 import type { RequestStart } from './request-starts.ts';
 
 interface StartRequestOptions extends PublicationDeps {
@@ -58,10 +60,12 @@ export class StartRequests {
 
   /** @throws EngineError SUTRA.PROCESS.REQUEST_CONFLICT, and the refusals of a start */
   async make(start: RequestStart, form: FilledForm, { actor, trace }: Requester): Promise<StartedProcess> {
-    const { deployments, submit, budget } = this.#options;
+    const { submit, budget } = this.#options;
     const { fields, startedBy, owner, idempotencyKey } = form;
     const { model, process, source } = start;
     const { tenant, module } = model.identity;
+    const redacted = markOfRedacted(start, fields, budget());
+    const computed = markOfComputed(start, fields, redacted);
     const byId = startTarget(
       { tenant, module, deploymentId: model.deploymentId, processId: process.id },
       { ...startOf(null, { variables: fields, ...(trace && { trace }) }), startedBy },
@@ -69,11 +73,11 @@ export class StartRequests {
     const ownKey = idempotencyKey && sha256(`${owner} ${idempotencyKey}`).toString('base64url');
     const { target, modelKey } =
       source === null
-        ? { target: byId, modelKey: null }
-        : await this.#asMessage(byId, start.node.id, source, ownKey);
+        ? { target: withComputed(byId, process, computed), modelKey: null }
+        : await this.#asMessage(byId, start.node.id, source, ownKey, computed);
     const dedup =
       modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
-    const content = requestContentOf(start, fields, secretSourcesOf(deployments.live(), [model]), budget());
+    const content = requestContentOf(start, fields, join(redacted, computed));
     const answer = await submit({
       ...turnFor({
         ...target,
@@ -118,6 +122,7 @@ export class StartRequests {
     startEventId: string,
     source: SourceDefinition,
     ownKey: string | null,
+    computed: Mark,
   ): Promise<PlannedStart> {
     const { deployments, decode, budget } = this.#options;
     const { channel, messageType } = source;
@@ -138,7 +143,7 @@ export class StartRequests {
       ...byId.stimulus,
       startEventId,
       trigger: 0,
-      message,
+      message: isClean(computed) ? message : { ...message, secrets: { names: [], body: computed } },
       variables: {},
       replyTo: { channel, dedupKey },
     };
@@ -147,6 +152,13 @@ export class StartRequests {
       modelKey: dedupKey === null ? null : { ...address, dedupKey, isShared: true },
     };
   }
+}
+
+function withComputed(target: StartTarget, process: ProcessDefinition, computed: Mark): StartTarget {
+  if (isClean(computed)) return target;
+  const marks = new InstanceMarks({ ...NO_MARKS, names: process.secrets?.names ?? [] });
+  marks.addAll(process, target.stimulus.variables, computed);
+  return { ...target, stimulus: { ...target.stimulus, marks: marks.stored() } };
 }
 
 /** A form gives null for an empty field, where a channel's schema expects an optional property to be absent. */

@@ -23,9 +23,6 @@ import type { DryTurn } from '../../turns/turn-preview.ts';
 import { calleeIds, formerModels, nodesAhead, type Stretch } from './effects.ts';
 import { dataMissing, firstPosition, hasEvent, stepName, type Original } from './original.ts';
 
-/** The engine's own errors, such as a timeout, are no answers to a call. */
-const ENGINE_CODE = /^SUTRA\./;
-
 export function checkOutcomes(
   { history, hasWholeHistory, undeliveredIds, otherModels }: Original,
   isAllowed: boolean,
@@ -45,11 +42,8 @@ export function checkOutcomes(
       'SUTRA.RERUN.OUTCOME_UNKNOWN',
       `${doubts.join('; ')}. Look that up at the service, and then give includeUnknown (--include-unknown)`,
     );
-  const isAnswer = ({ code }: { readonly code: string }): boolean => !ENGINE_CODE.test(code);
   const unanswered = [...history.calls.values()]
-    .filter(
-      ({ attempts, unnamedCount, errors }) => attempts.size > unnamedCount + errors.filter(isAnswer).length,
-    )
+    .filter(({ keys, unnamedCount }) => keys.size > unnamedCount)
     .filter(({ elementId }) => !unknownIds.has(elementId))
     .map(
       ({ elementId }) => `the original got no result of ${elementId}, which may still have had its effect`,

@@ -6,14 +6,15 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { mayCall } from '../../commit/apply/call-targets.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
-import { keysIn, lostNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
 import {
   emptySummary,
   firstEntry,
   isImported,
   type HistorySummary,
 } from '../../core/migration/history-summary.ts';
-import type { Snapshot } from '../../core/state/snapshot.ts';
+import { carryMarks } from '../../core/secrets/carry-marks.ts';
+import type { StoredMarks } from '../../core/secrets/instance-marks.ts';
+import { storedMarksOf } from '../../core/secrets/snapshot-marks.ts';
 import type { DeploymentRegistry } from '../../deployments/registry.ts';
 import { isOutage } from '../../scheduler/refusal.ts';
 import type { Database } from '../../store/driver/database.ts';
@@ -143,28 +144,8 @@ export function stepName(original: Original, process: ProcessDefinition, nodeId:
   return process.id === original.process.id ? id : `${process.id}/${id}`;
 }
 
-/**
- * The copy hides what the original hid, as a migrated instance does (core/hiding/former-names.ts). But replicas look for secrets
- * only where a model has some. A mark on the deployment would not do, because a replica may hear of it after the copy has started.
- * @throws EngineError SUTRA.RERUN.SENSITIVE_UNDECLARED
- */
-export function secretsFor(
-  { process, snapshot, variables }: Original,
-  active: ProcessDefinition,
-  processes: ReadonlyMap<string, ProcessDefinition>,
-): Pick<Snapshot, 'formerNames' | 'quotedValues'> {
-  const { formerNames, quotedValues } = snapshot;
-  const lost = lostNames(process, formerNames, active, keysIn(variables));
-  const names = new Set([...lost.map(({ name }) => name), ...(quotedValues ?? []).map(([, name]) => name)]);
-  if (names.size > 0 && active.sensitiveNames === undefined)
-    throw new EngineError(
-      'SUTRA.RERUN.SENSITIVE_UNDECLARED',
-      `the original hides values of ${[...names].join(', ')}, which the active version could show; declare each with sensitive: true in ${active.id}, and deploy that`,
-    );
-  return {
-    ...(lost.length > 0 && {
-      formerNames: { variables: withNamesInCalls(lost, active, processes) },
-    }),
-    ...(quotedValues && { quotedValues }),
-  };
+/** The copy hides what the original hid, as a migrated instance does. An ended instance has no open calls of other processes. */
+export function marksOfCopy({ process, snapshot }: Original, active: PackageModel): StoredMarks | undefined {
+  const marks = storedMarksOf(snapshot, () => process);
+  return carryMarks(marks, [...active.processes.values()]).marks;
 }

@@ -24,7 +24,7 @@ import { startOf, startTarget } from '../process-starts.ts';
 import { checkCopy, checkSender, refuseUnknownLink } from './causes.ts';
 import { checkOutcomes, checkSkipped, checkVariables } from './checks.ts';
 import { effectsAhead, nodesAhead, type Callees, type Stretch, type Version } from './effects.ts';
-import { dataMissing, secretsFor, type Original } from './original.ts';
+import { dataMissing, marksOfCopy, type Original } from './original.ts';
 
 export interface RerunRequest {
   readonly from?: string | undefined;
@@ -76,8 +76,8 @@ export function planRerun(
       `the copy could repeat work with effect: once at ${[...new Set(once.map(({ step }) => step))].join(', ')}; begin after it, or give includeOnce (--include-once)`,
     );
   refuseUnknownLink(original, includeUntil);
-  const { id, deploymentId, businessKey } = original.summary;
-  const rerun = { original: { id, deploymentId, businessKey }, from: from ?? null, keys: original.keys };
+  const { id, deploymentId } = original.summary;
+  const rerun = { original: { id, deploymentId }, from: from ?? null, keys: original.keys };
   return {
     target: { ...targetOf(original, active, start, elementIds), rerun },
     start,
@@ -178,6 +178,7 @@ function targetOf(
     source?.mergesPayload === false ? (ownProperty(variables, source.variable) ?? null) : variables;
   const skipsOverlap = start?.event.kind === 'timer' && start.event.skipsOverlap === true;
   const [requester] = startedByNamesOf(original.process).map((name) => ownProperty(variables, name));
+  const marks = marksOfCopy(original, model);
   const fresh = startTarget(
     { ...summary, deploymentId: model.deploymentId },
     {
@@ -185,7 +186,7 @@ function targetOf(
       ...(start && { skippedStart: { nodeId: start.nodeId, trigger: start.trigger, payload } }),
       ...(skipsOverlap && { startKey: { name: TIMER_ALIAS, value: process.id } }),
       ...(typeof requester === 'string' && { startedBy: requester }),
-      secrets: secretsFor(original, process, model.processes),
+      ...(marks && { marks }),
     },
   );
   // A rerun that is repeated after a restore then sends the same keys (caused-starts.ts).

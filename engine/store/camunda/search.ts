@@ -9,13 +9,14 @@ import type { Knex } from 'knex';
 import { isUuid } from '../../../base/new-id.ts';
 import type { Database } from '../driver/database.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
+import { SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
 import { CALLS, instancesAndCalls, ROOTS } from '../queries/called-instances.ts';
 import type { IncidentRow } from '../queries/incidents.ts';
 import { calledWalks, rootWalks, type InstanceBounds } from '../queries/instance-walks.ts';
 import { byIdText, runComposed } from '../queries/list.ts';
 import { rowsInScope, type Scoped } from '../queries/scope.ts';
 import { walkRows, type Walk } from '../queries/walks.ts';
-import { HAS_BUSINESS_KEY } from './instances.ts';
+import { HAS_BUSINESS_KEY, SHOWS_BUSINESS_KEY } from './instances.ts';
 
 export type Cell = string | number | boolean | Date | null;
 
@@ -77,6 +78,7 @@ export type InstanceRelation =
   | 'liveChildId'
   | 'isLeaf'
   | 'currentBusinessKey'
+  | 'messageBusinessKey'
   | 'mayHaveJobs';
 
 type Column = readonly [sql: string, type: 'uuid' | 'text' | 'bigint' | 'boolean' | 'timestamptz'];
@@ -110,7 +112,7 @@ const INSTANCE = {
   tenant: ['instance.tenant', 'text'],
   deploymentId: ['instance.deployment_id', 'text'],
   processId: ['instance.process_id', 'text'],
-  businessKey: ['instance.business_key', 'text'],
+  businessKey: [SHOWN_BUSINESS_KEY, 'text'],
   outcome: [OUTCOME, 'text'],
   startedAt: ['instance.created_at', 'timestamptz'],
   endedAt: ['instance.ended_at', 'timestamptz'],
@@ -143,6 +145,7 @@ const INCIDENT = {
  * `definition` is the deployment's id, a space and the process's id. `within` finds instances and all that they have called.
  * `mayHaveJobs` takes only true: the root has a timer, or an open incident that is not a task's.
  * `isLeaf` takes only true: the instance has no running call. `currentBusinessKey` also finds keys that were set after the start.
+ * `messageBusinessKey` finds hidden keys too, so it is not for readers.
  */
 const RELATIONS: Readonly<Record<string, Column>> = {
   definition: [`instance.deployment_id || ' ' || instance.process_id = ANY (?::text[])`, 'text'],
@@ -159,7 +162,8 @@ const RELATIONS: Readonly<Record<string, Column>> = {
       AND NOT EXISTS (SELECT FROM called_instance AS c WHERE c.parent_id = instance.id AND c.ended_at IS NULL)`,
     'boolean',
   ],
-  currentBusinessKey: [HAS_BUSINESS_KEY, 'text'],
+  currentBusinessKey: [SHOWS_BUSINESS_KEY, 'text'],
+  messageBusinessKey: [HAS_BUSINESS_KEY, 'text'],
   mayHaveJobs: [
     `true = ANY (?::boolean[]) AND instance.root_id IN (
       SELECT instance_id FROM timer
@@ -200,7 +204,9 @@ const MAX_WALKED_ROWS = 1_000;
 
 /** An index finds the rows of these fields, and they are few. */
 const NARROW_FIELDS = new Set(
-  'id instanceId rootId parentId childId liveChildId within businessKey currentBusinessKey'.split(' '),
+  'id instanceId rootId parentId childId liveChildId within businessKey currentBusinessKey messageBusinessKey'.split(
+    ' ',
+  ),
 );
 
 /** Searches instances. Uses the walks of `instance-walks.ts`, the primary keys, and the indexes for business keys and callers. */
@@ -382,6 +388,9 @@ function conditionSql(column: Column, condition: Condition): Sql {
   if (Object.hasOwn(RELATIONS, condition.field)) return [sql, Array.from(sql.matchAll(/\?/g), () => values)];
   // The planner turns a bare EXISTS into a join, but not one that is compared with a value.
   if (type === 'boolean' && condition.operator === 'in' && values.join() === 'true') return [sql, []];
+  // No index has the key as it is shown.
+  if (sql === SHOWN_BUSINESS_KEY && condition.operator === 'in')
+    return ['instance.business_key = ANY (?::text[]) AND NOT instance.is_key_hidden', [values]];
   const isIn = `(${shown(column)}) = ANY (?::${type}[])`;
   return [condition.operator === 'in' ? isIn : `(${isIn}) IS NOT TRUE`, [values]];
 }

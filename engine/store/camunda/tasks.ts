@@ -13,7 +13,7 @@ import { bound, either, whereFiltered, type Conditions } from '../queries/filter
 import { byIdText, runComposed } from '../queries/list.ts';
 import { rowsInScope, type Scoped } from '../queries/scope.ts';
 import { IS_LOCKED } from '../queries/tasks.ts';
-import { HIDDEN_ERROR, hidingErrors, type HiddenError } from '../tasks/hidden-errors.ts';
+import { HIDDEN_ERROR, hidingErrors } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 
 /** A task must match every field that is neither absent nor null. An empty list matches nothing. */
@@ -137,8 +137,8 @@ function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
 export interface TaskErrors extends Pick<CompatTask, 'hasChosenRetries'> {
   readonly lastError: string | null;
   readonly lastErrorDetails: string | null;
-  /** Only a worker may see these parts of the two. */
-  readonly hiddenError: HiddenError | null;
+  /** The cause for which only a worker may see the two. */
+  readonly hiddenBy: string | null;
   /** The task is in a process that its instance has called. */
   readonly isCalled: boolean;
 }

@@ -6,6 +6,7 @@ import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
+import { SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
 import { valueIdOf } from '../instances/values.ts';
 
 /** Identifies a value by its hash. The length and the outline let a search skip most substrings without hashing them. */
@@ -134,7 +135,7 @@ SELECT k.id, COALESCE(i.tenant, s.tenant) AS tenant, COALESCE(i.deployment_id, s
   s.declaring_ids AS "declaringIds"
 FROM unnest($1::uuid[]) AS k (id)
 LEFT JOIN LATERAL (
-  SELECT tenant, module, deployment_id, process_id, business_key, status, ended_at, has_key_prints
+  SELECT tenant, module, deployment_id, process_id, ${SHOWN_BUSINESS_KEY} AS business_key, status, ended_at, has_key_prints
   FROM instance WHERE id = k.id OFFSET 0
 ) AS i ON true
 CROSS JOIN LATERAL (

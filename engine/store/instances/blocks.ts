@@ -20,7 +20,8 @@ WITH entered AS (
   ON CONFLICT (instance_id) DO NOTHING
 )
 UPDATE external_task
-SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL
+SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
+  policy = CASE WHEN lock_owner IS NULL THEN policy ELSE policy || '{"isInDoubt": true}' END
 WHERE instance_id = $1::uuid`,
 };
 

@@ -1,5 +1,5 @@
 /**
- * Raises, lists and closes the incidents of interrupted calls, whose kind is `outcome-unknown`.
+ * Raises, lists and closes the incidents of the kind `outcome-unknown`. Their calls were interrupted, or wait past their timeouts.
  *
  * Such an incident names its call itself, so it stays useful after the call has left the snapshot, and after retention has
  * deleted the instance. Only erasure deletes one that is open.
@@ -15,19 +15,44 @@ import { raising, reportIncidents, type WithIncident } from '../raised-incidents
 import { entriesWith } from './history-search.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
+const LOOK_UP = 'look for the idempotency key <key> at its target';
+const UNDO_OR_LET_GO = `${LOOK_UP}. If the work was done, run \`<resolve> --undo <its result as JSON>\`, and otherwise \`<resolve> --let-go\``;
+const RESULT_OR_NOT_DONE = `${LOOK_UP}. If the work was done, run \`<resolve> --result <its result as JSON>\`, and otherwise \`<resolve> --not-done\``;
+const BY_HAND =
+  'undo it there, or move the held token past the steps that would repeat it. Then run `<resolve> --let-go`, and the flow goes on';
+
+/** `<key>` stands for the call's idempotency key, and `<resolve>` for the command that decides about the call. */
 const MESSAGES = {
-  'no-report': (key: string) =>
-    `was interrupted and may have had its effect; look for the idempotency key ${key} at its target, then undo the call or let it go`,
-  'doubtful-result': (key: string) =>
-    `was interrupted, and its late result does not prove that its effect still stands; look for the idempotency key ${key} at its target, then undo the call or let it go`,
-  'not-undone': (key: string) =>
-    `succeeded after it was interrupted, and its undo steps can no longer run; look for the idempotency key ${key} at its target, undo its effect there, then let the call go`,
+  'no-report': `was interrupted and may have had its effect; ${UNDO_OR_LET_GO}`,
+  'doubtful-result': `was interrupted, and its late result does not prove that its effect still stands; ${UNDO_OR_LET_GO}`,
+  'unknown-without-undo': `was interrupted and may have had its effect, and no undo steps can run for it; ${LOOK_UP}. If the work was done, ${BY_HAND}`,
+  'success-without-undo': `succeeded after it was interrupted, and no undo steps can run for it; ${LOOK_UP}. If the work must not stand, ${BY_HAND}`,
+  'not-undone': `succeeded after it was interrupted, and nothing will undo it; ${LOOK_UP}, undo its effect there if it must not stand, then run \`<resolve> --let-go\``,
+  'left-in-doubt': `may have had its effect, and its instance has ended; ${LOOK_UP}, undo its effect there if it must not stand, then run \`<resolve> --let-go\``,
+  'before-upgrade': `stands for calls that ended before the upgrade and may have had their effect; find those without a response in the history that \`sutra instance show <id>\` prints, and look for their idempotency keys at their targets. If the work was done, ${BY_HAND}`,
+  race: `has sent nothing, because its timer would repeat a call on that channel which has no response yet; find that call's idempotency key in the history that \`sutra instance show <id>\` prints, and look for it at its target. Unless the step is to run too, move the held token past it. Then run \`<resolve> --let-go\`, and the flow goes on`,
+  overdue: `has timed out, and its attempt has outlasted its lock too. Its report closes this incident. If the worker hangs, stop it, ${LOOK_UP}, then run \`sutra instance show <id>\` for the next command`,
+  unanswered: `has got no response, and may have had its effect; ${RESULT_OR_NOT_DONE}`,
+  unanswerable: `was accepted, and names no channel for a later response; ${RESULT_OR_NOT_DONE}. To let an acceptance complete such calls, map its status to accept, as in response: { statuses: { 202: accept } }`,
 } as const;
+
+const WAITING_CAUSES: ReadonlySet<CallIncident['cause']> = new Set(['overdue', 'unanswered', 'unanswerable']);
+
+function messageOf({ instanceId, number, channel, cause, idempotencyKey }: CallIncident): string {
+  const text =
+    typeof cause === 'object'
+      ? cause.message
+      : `call ${number} on ${channel || 'any channel'} ${MESSAGES[cause]}`;
+  return text
+    .replaceAll('<resolve>', `sutra instance resolve <id> ${number}`)
+    .replaceAll('<id>', instanceId)
+    .replace('<key>', () => publicKeyOf(idempotencyKey));
+}
 
 export interface CallIncident extends UndoableCall {
   /** The number of the called instance that has the incident, or 0 for the root instance. */
   readonly callId: number;
-  /** The incident of an undo step brings its own message. */
+  /** The incident of an undo step brings its own message, which may have `<resolve>` too. */
   readonly cause: keyof typeof MESSAGES | { readonly message: string };
 }
 
@@ -56,10 +81,6 @@ export async function raiseCallIncidents(
   incidents: readonly CallIncident[],
   { isFirstOnly = false } = {},
 ): Promise<void> {
-  const messageOf = ({ number, channel, cause, idempotencyKey }: CallIncident): string =>
-    typeof cause === 'object'
-      ? cause.message
-      : `call ${number} on ${channel} ${MESSAGES[cause](publicKeyOf(idempotencyKey))}`;
   const raised = await runner.run<WithIncident>(RAISE_CALL_INCIDENTS, [
     incidents.map(() => newId()),
     incidents.map((incident) => incident.tenant),
@@ -70,8 +91,13 @@ export async function raiseCallIncidents(
     incidents.map((incident) => runner.cipher.seal(messageOf(incident), subjectIdOf(incident))),
     incidents.map((incident) => incident.callId),
     incidents.map(subjectIdOf),
-    incidents.map(({ number, channel, idempotencyKey }) =>
-      JSON.stringify({ number, channel, idempotencyKey: publicKeyOf(idempotencyKey) }),
+    incidents.map(({ number, channel, idempotencyKey, cause }) =>
+      JSON.stringify({
+        number,
+        channel,
+        idempotencyKey: publicKeyOf(idempotencyKey),
+        ...(WAITING_CAUSES.has(cause) && { isWaiting: true }),
+      }),
     ),
     isFirstOnly,
   ]);
@@ -110,7 +136,7 @@ export const READ_CALL_INCIDENTS: Statement = {
   text: `
 SELECT tenant, module, process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
   (interrupted_call -> 'number')::double precision AS number, interrupted_call ->> 'channel' AS channel,
-  interrupted_call ->> 'idempotencyKey' AS "idempotencyKey"
+  interrupted_call ->> 'idempotencyKey' AS "idempotencyKey", interrupted_call -> 'isWaiting' IS NOT NULL AS "isWaiting"
 FROM incident
 WHERE instance_id = $1::uuid AND interrupted_call IS NOT NULL AND resolved_at IS NULL
   AND ($2::jsonb IS NULL OR interrupted_call -> 'number' = $2::jsonb)
@@ -118,8 +144,13 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
+export interface CallWithIncident extends UndoableCall {
+  /** The call was not interrupted, and its token still waits for it. */
+  readonly isWaiting: boolean;
+}
+
 /** Reads the calls of an instance that have an open incident, oldest first: all of them, or those with one number. */
-export const readCallIncidents = returningRows<UndoableCall, [instanceId: string, number: number | null]>(
+export const readCallIncidents = returningRows<CallWithIncident, [instanceId: string, number: number | null]>(
   READ_CALL_INCIDENTS,
 );
 

@@ -65,6 +65,7 @@ export interface CalledInstanceWrite {
   readonly deploymentId: string;
   readonly processId: string;
   readonly businessKey: string | null;
+  readonly isBusinessKeyHidden?: true;
   readonly status: 'running' | 'completed' | 'terminated';
 }
 
@@ -72,11 +73,12 @@ export const UPSERT_CALLED_INSTANCES = {
   name: 'upsert_called_instances',
   text: `
 INSERT INTO called_instance (id, instance_id, call_id, parent_id, part_id, element_id, tenant, module, deployment_id,
-  process_id, business_key, status, ended_at)
+  process_id, business_key, is_key_hidden, status, ended_at)
 SELECT id, "instanceId", "callId", "parentId", "partId", "elementId", tenant, module, "deploymentId",
-  "processId", "businessKey", status, CASE WHEN status <> 'running' THEN now() END
+  "processId", "businessKey", "isBusinessKeyHidden" IS TRUE, status, CASE WHEN status <> 'running' THEN now() END
 FROM jsonb_to_recordset($1::jsonb) AS c (id uuid, "instanceId" uuid, "callId" integer, "parentId" uuid, "partId" integer,
-  "elementId" text, tenant text, module text, "deploymentId" text, "processId" text, "businessKey" text, status text)
+  "elementId" text, tenant text, module text, "deploymentId" text, "processId" text, "businessKey" text,
+  "isBusinessKeyHidden" boolean, status text)
 ON CONFLICT (id) DO UPDATE
 SET part_id = excluded.part_id, element_id = excluded.element_id, deployment_id = excluded.deployment_id,
   status = excluded.status, ended_at = excluded.ended_at`,

@@ -11,6 +11,7 @@
  * are plain JSON.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Secrets } from '../../core/secrets/mark-types.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   asTableRefusal,
@@ -50,6 +51,8 @@ export interface RecordState extends RecordName {
   readonly access: 'read' | 'locked' | 'locked-elsewhere';
   /** The revision is absent if there is no such record. */
   readonly revision?: Revision;
+  /** The marks of its last write. A package's own table keeps none. */
+  readonly secrets?: Secrets;
 }
 
 export interface RecordWrite extends RecordName {
@@ -58,11 +61,13 @@ export interface RecordWrite extends RecordName {
   /** There was a record when it was read for update. */
   readonly exists: boolean;
   readonly rev: number;
+  readonly secrets?: Secrets;
 }
 
 interface RecordColumns extends RecordName, Revision {
   /** The value is null if earlier rows used up the read's size limit. The record must then be read again. */
   readonly value: string | null;
+  readonly secrets?: Secrets | null;
 }
 
 type Found = ReadonlyMap<string, RecordColumns>;
@@ -78,10 +83,10 @@ function keyColumns(names: readonly RecordName[]): [string[], string[], string[]
 
 /** Uses `data_record_pkey`. */
 const selectRecords = (ending: string): string => `
-SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value, r.rev, r."atMs"
+SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value, r.rev, r."atMs", r.secrets
 FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
 CROSS JOIN LATERAL (
-  SELECT data_record.value, data_record.rev, ${millisecondsOf('data_record.updated_at')} AS "atMs"
+  SELECT data_record.value, data_record.rev, ${millisecondsOf('data_record.updated_at')} AS "atMs", data_record.secrets
   FROM data_record
   WHERE data_record.tenant = k.tenant AND data_record.store = k.store AND data_record.key = k.key
   ${ending}
@@ -106,7 +111,8 @@ export async function readRecords(
     if (row === undefined) return { ...name, value: null, access: isForUpdate ? 'locked' : 'read' };
     if (row.value === null) return [];
     const access = lockedRow !== undefined ? 'locked' : isForUpdate ? 'locked-elsewhere' : 'read';
-    return { ...name, value: row.value, access, revision: { rev: row.rev, atMs: row.atMs } };
+    const { value, rev, atMs, secrets } = row;
+    return { ...name, value, access, revision: { rev, atMs }, ...(secrets && { secrets }) };
   });
 }
 
@@ -151,9 +157,9 @@ function run<Row>(
 export const INSERT_RECORDS = {
   name: 'insert_records',
   text: `
-INSERT INTO data_record (tenant, store, key, value, rev)
-SELECT w.tenant, w.store, w.key, w.value, w.rev
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) AS w (tenant, store, key, value, rev)
+INSERT INTO data_record (tenant, store, key, value, rev, secrets)
+SELECT w.tenant, w.store, w.key, w.value, w.rev, w.secrets::jsonb
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[], $6::text[]) AS w (tenant, store, key, value, rev, secrets)
 ORDER BY w.tenant, w.store, w.key
 ON CONFLICT DO NOTHING
 RETURNING key`,
@@ -164,8 +170,8 @@ export const UPDATE_RECORDS = {
   name: 'update_records',
   text: `
 UPDATE data_record
-SET value = w.value, rev = w.rev, updated_at = now()
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[]) AS w (tenant, store, key, value, rev)
+SET value = w.value, rev = w.rev, secrets = w.secrets::jsonb, updated_at = now()
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::bigint[], $6::text[]) AS w (tenant, store, key, value, rev, secrets)
 CROSS JOIN LATERAL (
   SELECT kept.ctid
   FROM data_record AS kept
@@ -229,7 +235,9 @@ async function change(
     const values = members.map(({ value, tenant }) =>
       table === undefined ? runner.cipher.seal(value, tenant) : value,
     );
-    const more = kind === 'delete' ? [] : [values, members.map(({ rev }) => rev)];
+    const marks =
+      table === undefined ? [members.map(({ secrets }) => (secrets ? JSON.stringify(secrets) : null))] : [];
+    const more = kind === 'delete' ? [] : [values, members.map(({ rev }) => rev), ...marks];
     const rows = await run(runner, table, kind, [...keyColumns(members), ...more]);
     return rows.length === members.length;
   });

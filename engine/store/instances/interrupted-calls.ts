@@ -4,79 +4,53 @@
  * Such a row stays until its report comes or its timer fires, so a late report takes the way of any other. Its deadline
  * has passed, which keeps it from every claim.
  */
-import type { HiddenSpans } from '../../core/hiding/hidden-spans.ts';
-import type { DeliveryStanding } from '../../core/state/interrupted-call.ts';
+import type { RequestState } from '../../core/state/interrupted-call.ts';
 import type { Place } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Doubt } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { HAS_LOST_ATTEMPT } from '../outbox/delivery.ts';
-import { heedsDoubt, isInDoubt } from '../outbox/doubt.ts';
+import { hasEndedInDoubt, isInFlight } from '../outbox/doubt.ts';
+import { IS_IN_DOUBT, IS_IN_DOUBT_OR_LOST } from '../tasks/doubt.ts';
 
-export interface LockedRequest {
+export interface LockedRequest extends Required<RequestState> {
   readonly id: string;
   readonly idempotencyKey: string;
-  readonly busyUntilMs: number | null;
-  readonly isInDoubt: boolean;
-  readonly mayHaveArrived: boolean;
-  readonly hasFailedInDoubt: boolean;
-  readonly delivery: DeliveryStanding | null;
-  readonly isTerminal: boolean;
-  readonly failureMessage: string | null;
-  readonly failureCode: string | null;
-  readonly hiddenSpans: HiddenSpans | null;
-  readonly doubt: Doubt | null;
 }
 
 /** The key of a request from a part begins with `<instance id>:<part id>.`. */
 const isAskedFor = (row: string): string =>
   `($2::jsonb -> ${row}.instance_id::text IS NOT NULL OR $2::jsonb -> split_part(${row}.idempotency_key, '.', 1) IS NOT NULL)`;
 
-/**
- * Only the task of an undoable call records its doubts, so any failure of another task counts as one. So does any attempt of a
- * request without `claimed_at`, which a release before 0.8.0 has made.
- * This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile.
- */
+/** This uses `outbox_instance`, `external_task_instance` and `task_attempt_pkey`. The row locks keep an attempt from beginning or ending meanwhile. */
 export const LOCK_REQUESTS: Statement = {
   name: 'lock_requests',
   text: `
 WITH deliveries AS (
-  SELECT o.id, o.idempotency_key, o.visible_at,
-    o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
-    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
-      OR (${heedsDoubt('o')} AND (o.doubt_since IS NOT NULL OR (o.claimed_at IS NULL AND ${isInDoubt('o')}))) AS is_in_doubt,
-    ${isInDoubt('o')} AS may_have_arrived,
-    o.doubt_since IS NOT NULL OR o.attempts > o.judged_attempt + 1 AS has_failed_in_doubt,
-    CASE WHEN o.state <> 'poisoned' AND o.attempts > COALESCE(o.failed_attempt, 0) AND o.visible_at > now() THEN 'in-flight'
-      WHEN ${isInDoubt('o')} THEN 'in-doubt' ELSE 'not-done' END AS delivery,
-    CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
-    o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code, NULL::jsonb AS hidden_spans
+  SELECT o.id, o.idempotency_key, o.visible_at, ${isInFlight('o')} AS is_busy,
+    ${hasEndedInDoubt('o')} AS is_in_doubt, o.transport <> 'pull' AS is_delivery, false AS has_result_after_stop,
+    o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code
   FROM outbox AS o
   WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer AND ${isAskedFor('o')}
   FOR UPDATE
 ),
 tasks AS (
-  SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false, false, NULL,
-    COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
+  SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL AND t.visible_at > now(),
+    ${IS_IN_DOUBT_OR_LOST}, false, t.policy @> '{"doubt": "result-after-stop"}',
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
     CASE WHEN t.state = 'failed' THEN
-      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END,
-    t.policy -> 'hidden' -> 'message'
+      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
   FROM external_task AS t
   WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer AND ${isAskedFor('t')}
   FOR UPDATE
 )
 SELECT id, idempotency_key AS "idempotencyKey",
-  CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
-    AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt,
-  may_have_arrived AS "mayHaveArrived", has_failed_in_doubt AS "hasFailedInDoubt",
-  delivery, is_terminal AS "isTerminal",
-  failure_message AS "failureMessage", failure_code AS "failureCode", hidden_spans AS "hiddenSpans"
+  CASE WHEN is_busy THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END AS "busyUntilMs",
+  is_in_doubt AS "isInDoubt", has_result_after_stop AS "hasResultAfterStop", is_terminal AS "isTerminal",
+  CASE WHEN NOT is_delivery THEN NULL WHEN is_busy THEN 'in-flight' WHEN is_in_doubt THEN 'in-doubt' ELSE 'not-done' END
+    AS delivery,
+  failure_message AS "failureMessage", failure_code AS "failureCode"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };
 
@@ -89,24 +63,13 @@ export const lockRequests = returningRows<LockedRequest, [owners: readonly strin
   open: opening<LockedRequest>(({ id }) => id, ['failureMessage']),
 });
 
-/** This uses `outbox_pkey`. */
-export const MARK_DELIVERY_IN_DOUBT: Statement = {
-  name: 'mark_delivery_in_doubt',
-  text: `
-UPDATE outbox
-SET policy = policy || '{"isInDoubt": true}'
-WHERE id = $1::uuid AND policy -> 'isUndoable' IS NOT NULL`,
-};
-
-/** Lets an undoable call remember that a failed attempt may have had its effect. */
-export const markDeliveryInDoubt = returningNothing<[id: string]>(MARK_DELIVERY_IN_DOUBT);
-
-const marking = (table: string): string => `
-  UPDATE ${table} AS r
-  SET deadline = LEAST(r.deadline, r.created_at),
-    policy = r.policy || jsonb_build_object('isUndoable', true, 'isInterrupted', true, 'terminalWaitId', c.wait_id)
+const marking = (table: string, marks = "'{}'"): string => `
+  UPDATE ${table} AS t
+  SET deadline = LEAST(t.deadline, t.created_at),
+    policy = (t.policy - 'overdue') || ${marks}
+      || jsonb_build_object('isUndoable', true, 'isInterrupted', true, 'terminalWaitId', c.wait_id)
   FROM unnest($1::uuid[], $2::text[], $3::integer[]) AS c (instance_id, idempotency_key, wait_id)
-  WHERE r.instance_id = ANY ($1::uuid[]) AND r.instance_id = c.instance_id AND r.idempotency_key = c.idempotency_key`;
+  WHERE t.instance_id = ANY ($1::uuid[]) AND t.instance_id = c.instance_id AND t.idempotency_key = c.idempotency_key`;
 
 /**
  * This uses `outbox_instance` and `external_task_instance`. A task has no lock here if the same batch has ended its attempt.
@@ -117,11 +80,11 @@ export const INTERRUPT_REQUESTS: Statement = {
   text: `
 WITH deliveries AS (${marking('outbox')}
 ),
-tasks AS (${marking('external_task')}
-  RETURNING r.instance_id, c.wait_id, r.element_id, r.held, r.lock_owner
+tasks AS (${marking('external_task', `jsonb_build_object('isInDoubt', ${IS_IN_DOUBT})`)}
+  RETURNING t.instance_id, c.wait_id, t.element_id, t.lock_owner
 )
-INSERT INTO timer (instance_id, wait_id, element_id, due_at, held)
-SELECT instance_id, wait_id, element_id, now(), held
+INSERT INTO timer (instance_id, wait_id, element_id, due_at)
+SELECT instance_id, wait_id, element_id, now()
 FROM tasks
 WHERE lock_owner IS NULL
 ON CONFLICT (instance_id, wait_id) DO NOTHING`,

@@ -26,6 +26,7 @@ export interface MigratedCall {
   readonly terminalPolicy: object;
   /** The target deployment claims tasks by concurrency key, so a task without a key must get a unique one. */
   readonly needsKey: boolean;
+  readonly isGuarded: boolean;
 }
 
 function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
@@ -38,25 +39,32 @@ function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
     calls.map((call) => call.elementId),
     calls.map((call) => JSON.stringify(call.terminalPolicy)),
     calls.map((call) => call.needsKey),
+    calls.map((call) => call.isGuarded),
   ];
 }
 
 /** SQL that turns the parameters into a table `m` of migrated calls. */
-const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[], $8::boolean[])
-    AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy, needs_key)`;
+const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[], $8::boolean[],
+    $9::boolean[])
+    AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy, needs_key, is_guarded)`;
+
+/** A harmless request has recorded no doubt. Once it is guarded, it loses that mark, and every attempt so far counts as in doubt. */
+const BECOMES_GUARDED = `m.is_guarded AND r.policy -> 'terms' -> 'isReadOnly' IS NOT NULL`;
 
 /** SQL assignments that move the task or outbox row `r` to the target deployment. */
 const MIGRATED_COLUMNS = `deployment_id = m.deployment_id, version = m.version, process_id = m.process_id,
     element_id = m.element_id,
     policy = CASE WHEN m.needs_key THEN jsonb_build_object('fairnessKey', r.id) ELSE '{}' END
-      || (r.policy - 'terminalWaitId' - 'terminalPartId') || m.terminal_policy`;
+      || (CASE WHEN ${BECOMES_GUARDED} THEN (r.policy #- '{terms,isReadOnly}') - 'isInDoubt' ELSE r.policy END
+        - 'terminalWaitId' - 'terminalPartId' - 'catchesUnknown') || m.terminal_policy`;
 
 /** Uses `outbox_instance`. Poisoned rows move too, so that the target deployment sends them if they are requeued. */
 export const MIGRATE_OUTBOX_ROWS = {
   name: 'migrate_outbox_rows',
   text: `
 UPDATE outbox AS r
-SET ${MIGRATED_COLUMNS}
+SET ${MIGRATED_COLUMNS},
+    doubt_since = CASE WHEN ${BECOMES_GUARDED} AND r.attempts > 0 THEN r.created_at ELSE r.doubt_since END
 FROM ${CALLS}
 WHERE r.instance_id = m.instance_id
   AND r.instance_id = ANY ($1::uuid[])
@@ -161,18 +169,6 @@ WHERE id = ANY ($1::text[])
  */
 export const findMigrationTargets = returningIdSet(FIND_MIGRATION_TARGETS);
 
-/** Uses `deployment_pkey`. Only the first such migration to a deployment changes and locks its row. */
-export const MARK_FORMER_SECRETS = {
-  name: 'mark_former_secrets',
-  text: `
-UPDATE deployment
-SET has_former_secrets = true
-WHERE id = ANY ($1::text[]) AND NOT has_former_secrets`,
-};
-
-/** Notes that instances have brought sensitive values of another version into the deployments. */
-export const markFormerSecrets = returningNothing<[deploymentIds: readonly string[]]>(MARK_FORMER_SECRETS);
-
 /** Scans the table, which has only one row for each deployment. */
 export const LIST_FORMER_SECRETS = {
   name: 'list_former_secrets',
@@ -182,7 +178,7 @@ FROM deployment
 WHERE has_former_secrets`,
 };
 
-/** Returns the ids of the deployments that `markFormerSecrets` has marked, retired ones too. */
+/** Returns the ids of the deployments to which a release before 0.9.0 has migrated secrets, retired ones too. */
 export const listFormerSecrets = returningIds(LIST_FORMER_SECRETS);
 
 /** Scans the table, which has only one row for each deployment. */
@@ -192,9 +188,8 @@ export const LIST_UNSEEN_DEPLOYMENTS = {
 SELECT id
 FROM deployment
 WHERE state IN ('active', 'draining')
-  AND (id NOT IN (SELECT unnest($1::text[])) OR (has_former_secrets AND id <> ALL ($2::text[])))`,
+  AND id NOT IN (SELECT unnest($1::text[]))`,
 };
 
-/** Returns the live deployments that the caller does not know, or whose mark it does not know. */
-export const listUnseenDeployments =
-  returningIds<[knownIds: readonly string[], markedIds: readonly string[]]>(LIST_UNSEEN_DEPLOYMENTS);
+/** Returns the live deployments that the caller does not know. */
+export const listUnseenDeployments = returningIds<[knownIds: readonly string[]]>(LIST_UNSEEN_DEPLOYMENTS);

@@ -17,11 +17,7 @@ export interface ErasureKey {
 }
 
 export interface RerunLink {
-  readonly original: {
-    readonly id: string;
-    readonly deploymentId: string;
-    readonly businessKey: string | null;
-  };
+  readonly original: { readonly id: string; readonly deploymentId: string };
   readonly from: string | null;
   /** The original's keys. */
   readonly keys: readonly ErasureKey[];

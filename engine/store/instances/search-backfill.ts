@@ -1,4 +1,4 @@
-/** The statements by which `server/instance-backfill.ts` fills the search columns of older instances. */
+/** The statements by which `server/instance-backfill.ts` finds older instances and fills their search columns. */
 import type { Connection, Statement } from '../driver/database.ts';
 import type { BackfillPass } from '../format/backfills.ts';
 
@@ -6,13 +6,15 @@ export interface BackfillRow {
   readonly id: string;
   /** The instance has changed since the backfill's last pass, and may need filling. */
   readonly isWanted: boolean;
+  readonly hasEnded: boolean;
 }
 
 /** Uses `instance_pkey`. Rows that need nothing count towards the limit, so that no statement reads much. */
 export const LIST_INSTANCES_TO_FILL: Statement = {
   name: 'list_instances_to_fill',
   text: `
-SELECT id, updated_at >= $2::timestamptz AND (ended_at IS NULL OR business_key IS NULL OR active_elements IS NULL) AS "isWanted"
+SELECT id, updated_at >= $2::timestamptz AND (ended_at IS NULL OR business_key IS NULL OR active_elements IS NULL) AS "isWanted",
+  ended_at IS NOT NULL AS "hasEnded"
 FROM instance
 WHERE id > $1::uuid
 ORDER BY id
@@ -33,6 +35,7 @@ export const FILL_SEARCH_COLUMNS: Statement = {
   text: `
 UPDATE instance
 SET business_key = COALESCE(business_key, $3::text),
+  is_key_hidden = CASE WHEN business_key IS NULL THEN $5::boolean ELSE is_key_hidden END,
   active_elements = CASE WHEN turn = $2::integer THEN $4::text ELSE active_elements END
 WHERE id = $1::uuid`,
 };
@@ -40,8 +43,8 @@ WHERE id = $1::uuid`,
 export async function fillSearchColumns(
   connection: Connection,
   { id, turn }: { readonly id: string; readonly turn: number },
-  businessKey: string | null,
+  { businessKey, isKeyHidden }: { readonly businessKey: string | null; readonly isKeyHidden: boolean },
   activeElements: string,
 ): Promise<void> {
-  await connection.run(FILL_SEARCH_COLUMNS, [id, turn, businessKey, activeElements]);
+  await connection.run(FILL_SEARCH_COLUMNS, [id, turn, businessKey, activeElements, isKeyHidden]);
 }

@@ -9,6 +9,7 @@ import type { Sender } from '../../core/state/stimulus.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { IS_JOB, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
+import { storedSecrets } from '../tasks/hidden-errors.ts';
 import type { TaskPlace } from '../tasks/tasks.ts';
 
 /** A delivery or task for which its instance no longer waits. */
@@ -31,13 +32,13 @@ withdrawn AS (
   ${task}
   RETURNING t.id, t.generation, t.lock_owner, t.channel, t.instance_id, t.idempotency_key, t.failed_at,
     t.deployment_id, t.visible_at, CASE WHEN NOT ${isTimeout} THEN t.lock_token_hash END AS token_hash,
-    ${undoableCallOf('t')} AS undoable_call
+    ${undoableCallOf('t')} AS undoable_call, ${storedSecrets('t.policy')} - 'body' AS secrets
 ),
 receipted AS (
   INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id,
-    token_hash, lock_expires_at, deployment_id, undoable_call)
+    token_hash, lock_expires_at, deployment_id, undoable_call, secrets)
   SELECT w.id, w.generation, NULL, 'withdrawn', w.lock_owner, NULL, w.channel, w.instance_id,
-    w.token_hash, w.visible_at, w.deployment_id, w.undoable_call
+    w.token_hash, w.visible_at, w.deployment_id, w.undoable_call, w.secrets
   FROM withdrawn AS w
   ON CONFLICT (task_id, generation) DO NOTHING
 )
@@ -108,7 +109,7 @@ WITH${withdraw('WHERE o.instance_id = ANY ($1::uuid[])', 'WHERE t.instance_id = 
 export const DISCARD_TASK: Statement = {
   name: 'discard_task',
   text: `
-WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_JOB})`, 'true')}`,
+WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_JOB} OR t.policy -> 'isUndoable' IS NOT NULL)`, 'true')}`,
 };
 
 /** This is a separate statement, because the withdrawal's snapshot lacks the incidents of any commit that it waited for. */
@@ -177,7 +178,7 @@ export async function withdrawErased(connection: Connection, instanceIds: readon
   await connection.run(WITHDRAW_ERASED, [instanceIds]);
 }
 
-/** Discards a task while its instance keeps waiting. Returns null if the task is unknown, is a step's, or suspends its instance. */
+/** Discards a task while its instance keeps waiting. Returns null if the task is unknown, is a job or guarded, or suspends its instance. */
 export async function discardTask(connection: Connection, taskId: string): Promise<TaskPlace | null> {
   const [row] = await connection.run<WithdrawnRow & TaskPlace>(DISCARD_TASK, [taskId]);
   if (row === undefined) return null;

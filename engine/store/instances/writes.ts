@@ -39,6 +39,7 @@ export interface InstanceWrite {
   readonly sortId?: string | null;
   /** The business key is written only when the instance is inserted. */
   readonly businessKey?: string | null;
+  readonly isKeyHidden?: boolean;
   /** The ids of the elements that have a token, separated by spaces. */
   readonly activeElements?: string;
   /** The ids of the ends that an ended instance has reached, separated by spaces. */
@@ -114,15 +115,16 @@ const NEW_INSTANCES = clause(
     snapshot: ['text', (row, cipher) => cipher.seal(row.snapshot, row.id)],
     turn: ['integer', (row) => row.turn],
     business_key: ['text', (row) => row.businessKey ?? null],
+    is_key_hidden: ['boolean', (row) => row.isKeyHidden === true],
     sort_id: ['uuid', (row) => row.sortId ?? null],
     ...OUTCOME_COLUMNS,
   }),
   ({ rows }) => `
 begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
-    failure_code, failure_message, failure_element, reply, business_key, active_elements, ends, ended_at, sort_id)
+    failure_code, failure_message, failure_element, reply, business_key, is_key_hidden, active_elements, ends, ended_at, sort_id)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
-    w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.active_elements, w.ends,
+    w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.is_key_hidden, w.active_elements, w.ends,
     CASE WHEN w.status IN ('completed', 'terminated') THEN now() END,
     ${SORT_ID}
   FROM ${rows} AS w

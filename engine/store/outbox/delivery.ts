@@ -21,7 +21,8 @@ import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { raising, reportIncidents, type WithIncident } from '../raised-incidents.ts';
-import { undoableCallOf } from '../tasks/contract-rules.ts';
+import { FIRED_PART_ID, FIRED_WAIT_ID, IS_OVERDUE, undoableCallOf } from '../tasks/contract-rules.ts';
+import { storedSecrets } from '../tasks/hidden-errors.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
 import { BEGIN_ATTEMPT, judgeAttempt, termsOf } from './doubt.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
@@ -35,9 +36,9 @@ const CLAIM_ID = 'extract(epoch FROM claimed_at)::text';
 export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
-  (policy ->> 'quotedCount')::integer AS "quotedCount", ${termsOf('outbox')} AS terms,
+  ${storedSecrets()} AS secrets, ${termsOf('outbox')} AS terms,
   free_attempts AS "freeAttempts",
-  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs", policy -> 'hasSecrets' AS "hasSecrets",
+  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs",
   ${CLAIM_ID} AS "claimId"`;
 
 export interface DueDelivery extends Delivery {
@@ -280,21 +281,21 @@ function storableError(runner: StatementRunner, error: string): string {
   return `${text.slice(0, MAX_ERROR_CHARACTERS)} [${String(text.length - MAX_ERROR_CHARACTERS)} more characters cut]`;
 }
 
-/** An earlier attempt at the undoable call `o` has stored no result, for example because its replica was killed. */
-export const HAS_LOST_ATTEMPT = `o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) + 1`;
-
-/** The row `o` of an undoable call remembers its last failed attempt, and whether any attempt may have had an effect. */
-const policyAfter = (attempt: string): string => `
-    CASE WHEN o.policy -> 'isUndoable' IS NULL THEN o.policy ELSE o.policy || jsonb_build_object(
-      'failedAttempt', ${attempt},
-      'isInDoubt', o.policy @> '{"isInDoubt": true}' OR ${HAS_LOST_ATTEMPT}) END`;
+/** Builds a clause of `WITH` that fires the waits of the outbox rows `r` in `rows` like timers. Uses `instance_pkey`. */
+const firingWaits = (rows: string): string => `told AS (
+  INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
+  SELECT instance_id, ${FIRED_WAIT_ID}, element_id, now(), ${FIRED_PART_ID},
+    (SELECT status = 'failed' FROM instance WHERE id = r.instance_id) IS TRUE AND policy -> 'isInterrupted' IS NULL
+  FROM ${rows}
+  ON CONFLICT (instance_id, wait_id) DO NOTHING
+)`;
 
 /** This is 1 for a free attempt `r` that the row `o` has not counted yet, so that a write can be repeated. */
 const NEWLY_FREE = `(r.is_free AND o.judged_attempt <> r.attempt)::integer`;
 
 /**
  * Uses `outbox_pkey`. A claimed row's `attempts` equals the attempt's number, and a peeked row's is one less (O2). An interrupted
- * call is not tried again, so a timer that is due at once tells its instance of the failure.
+ * or overdue call is not tried again, so a timer that is due at once tells its instance of the failure.
  */
 export const RESCHEDULE_DELIVERIES = {
   name: 'reschedule_deliveries',
@@ -303,7 +304,7 @@ WITH rescheduled AS (
   UPDATE outbox AS o
   SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error,
     failed_attempt = r.attempt, failing_since = COALESCE(o.failing_since, now()),
-    policy = ${policyAfter('r.attempt')}, ${judgeAttempt('r.attempt', 'r.is_unknown')},
+    ${judgeAttempt('r.attempt', 'r.is_unknown')},
     free_attempts = o.free_attempts + ${NEWLY_FREE}, retries = o.retries + ${NEWLY_FREE}
   FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[], $5::boolean[], $6::boolean[])
     AS r (id, attempt, delay_ms, error, is_unknown, is_free)
@@ -313,13 +314,7 @@ WITH rescheduled AS (
     AND o.attempts <= r.attempt
   RETURNING o.id, o.instance_id, o.element_id, o.policy
 ),
-told AS (
-  INSERT INTO timer (instance_id, wait_id, element_id, due_at)
-  SELECT instance_id, (policy ->> 'terminalWaitId')::integer, element_id, now()
-  FROM rescheduled
-  WHERE policy -> 'isInterrupted' IS NOT NULL
-  ON CONFLICT (instance_id, wait_id) DO NOTHING
-)
+${firingWaits(`rescheduled AS r WHERE policy -> 'isInterrupted' IS NOT NULL OR ${IS_OVERDUE}`)}
 SELECT id
 FROM rescheduled`,
 };
@@ -344,6 +339,8 @@ export async function rescheduleDeliveries(
 
 export interface Poisoning extends FailedAttempt {
   readonly incidentId: string;
+  /** The incident has this text, if readers may not see the error. */
+  readonly shownError?: string;
   /** The stable error code that says why the delivery was given up. */
   readonly code: string;
 }
@@ -351,30 +348,34 @@ export interface Poisoning extends FailedAttempt {
 /** A claim that sends nothing is not counted. */
 const COUNTED_ATTEMPT = `LEAST(p.attempt - p.is_free::integer, ((${RETRY}) ->> 'maxAttempts')::integer)`;
 
-/** Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. */
+/**
+ * Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. An overdue call
+ * decides for itself whether a request that is out of attempts needs a person.
+ */
 export const POISON_DELIVERIES = {
   name: 'poison_deliveries',
   text: `
 WITH poisoned AS (
   UPDATE outbox AS o
   SET state = 'poisoned', attempts = ${COUNTED_ATTEMPT}, last_error = p.error,
-    policy = ${policyAfter('0')}, ${judgeAttempt(COUNTED_ATTEMPT, 'p.is_unknown')}
-  FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[], $6::boolean[], $7::boolean[])
-    AS p (id, attempt, error, code, incident_id, is_unknown, is_free)
+    ${judgeAttempt(COUNTED_ATTEMPT, 'p.is_unknown')}
+  FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[], $6::boolean[], $7::boolean[], $8::text[])
+    AS p (id, attempt, error, code, incident_id, is_unknown, is_free, shown_error)
   WHERE o.id = ANY(${UNLOCKED_IDS})
     AND o.id = p.id
     AND o.state <> 'poisoned'
     AND o.attempts <= p.attempt
-  RETURNING p.incident_id, o.tenant, o.module, o.process_id, o.instance_id, o.element_id, o.id, p.code, p.error,
-    o.idempotency_key
-), ${raising(`
+  RETURNING p.incident_id, o.tenant, o.module, o.process_id, o.instance_id, o.element_id, o.id, p.code,
+    COALESCE(p.shown_error, p.error) AS error, o.idempotency_key, o.policy
+), ${firingWaits(`poisoned AS r WHERE ${IS_OVERDUE}`)}, ${raising(`
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message, call_id)
 SELECT incident_id, 'delivery-poisoned', tenant, module, process_id, instance_id, element_id, id, code, error,
   ${CALL_OF_KEY}
-FROM poisoned`)}`,
+FROM poisoned
+WHERE NOT ${IS_OVERDUE} OR code <> 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'`)}`,
 };
 
-/** The ids of the rows that this call poisoned, each with an open incident. */
+/** The ids of the rows that this call poisoned with an incident. */
 export async function poisonDeliveries(
   runner: StatementRunner,
   poisonings: readonly Poisoning[],
@@ -387,6 +388,7 @@ export async function poisonDeliveries(
     poisonings.map((poisoning) => poisoning.incidentId),
     poisonings.map((poisoning) => poisoning.isUnknown === true),
     poisonings.map((poisoning) => poisoning.isFree === true),
+    poisonings.map(({ shownError = null, id }) => runner.cipher.seal(shownError, id)),
   ]);
   reportIncidents(runner, rows);
   return rows.map((row) => row.subject_id);

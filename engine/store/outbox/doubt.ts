@@ -3,7 +3,7 @@
  *
  * D1 An attempt is in doubt from its claim until its outcome is stored. So a request in flight is, and one whose replica has died.
  * D2 Doubt outlasts later failures. It ends with the row, with a conclusive refusal, or with a person's retry under `effect: once`.
- * D3 A request that only reads is never in doubt.
+ * D3 A request that only reads, or whose channel is harmless, is never in doubt.
  * D4 Only a request over HTTP heeds its doubt, because no other receiver can refuse work that it has already done.
  */
 import { DEFAULT_KEY_LIFETIME_MS } from '../../../definitions/model/connector.ts';
@@ -29,7 +29,19 @@ export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_sinc
 /** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */
 export const isInDoubt = (row: string): string => `(${doubtSinceOf(row)} IS NOT NULL)`;
 
-export const heedsDoubt = (row: string): string => `${row}.transport = 'http'`;
+/** Builds the condition that an attempt of the outbox row is under way. */
+export const isInFlight = (row: string): string =>
+  `(${row}.state <> 'poisoned' AND ${row}.attempts > COALESCE(${row}.failed_attempt, 0) AND ${row}.visible_at > now())`;
+
+/**
+ * Builds the condition that an ended attempt of the outbox row is in doubt. Releases before 0.9.0 also noted that in the policy
+ * of a call with undo steps.
+ */
+export const hasEndedInDoubt = (row: string): string => `(${row}.policy -> 'terms' -> 'isReadOnly' IS NULL
+    AND (${row}.policy @> '{"isInDoubt": true}' OR ${row}.doubt_since IS NOT NULL
+      OR (${hasUnjudgedAttempt(row)} AND (${row}.claimed_at IS NULL OR NOT ${isInFlight(row)}))))`;
+
+const heedsDoubt = (row: string): string => `${row}.transport = 'http'`;
 
 /**
  * Builds SQL for the `DeliveryTerms` of the outbox row, which are null unless it goes over HTTP. Releases before 0.9.0 stored calls
@@ -67,14 +79,23 @@ export const BEGIN_ATTEMPT = `attempts = attempts + 1, doubt_since = ${doubtSinc
 export const judgeAttempt = (attempt: string, isUnknown: string): string => `judged_attempt = ${attempt},
     doubt_since = COALESCE(o.doubt_since, CASE WHEN ${isUnknown} THEN COALESCE(o.claimed_at, o.created_at) END)`;
 
-/** Uses `outbox_pkey`. A saga forgets its doubt too if the call heeds doubt. */
+/** Uses `outbox_pkey`. */
+export const MARK_DELIVERY_IN_DOUBT = {
+  name: 'mark_delivery_in_doubt',
+  text: `
+UPDATE outbox
+SET doubt_since = COALESCE(doubt_since, claimed_at, created_at)
+WHERE id = $1::uuid AND policy -> 'terms' -> 'isReadOnly' IS NULL`,
+};
+
+export const markDeliveryInDoubt = returningNothing<[id: string]>(MARK_DELIVERY_IN_DOUBT);
+
+/** Uses `outbox_pkey`. */
 export const CLEAR_DELIVERY_DOUBT = {
   name: 'clear_delivery_doubt',
   text: `
 UPDATE outbox
-SET doubt_since = NULL,
-  policy = CASE WHEN policy -> 'isUndoable' IS NOT NULL AND ${heedsDoubt('outbox')}
-    THEN policy || jsonb_build_object('isInDoubt', false, 'failedAttempt', attempts - 1) ELSE policy END
+SET doubt_since = NULL, policy = policy - 'isInDoubt'
 WHERE id = $1::uuid AND attempts = $2::integer`,
 };
 

@@ -1,7 +1,7 @@
-/** Buffered messages as operators list them: without body and headers, which are the sender's data. */
+/** Buffered messages as operators list them: without the body. The headers are read only for the sender's marks. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
-import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
+import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { bound, whereFiltered, type FilterOf } from './filters.ts';
 import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -17,14 +17,17 @@ export interface BufferedMessageSummary {
   readonly correlationKeys: readonly string[];
   readonly dedupKey: string | null;
   readonly receivedBy: readonly string[];
+  readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string | null;
   readonly bodyBytes: number;
   readonly createdAt: Date;
   readonly expiresAt: Date;
 }
 
+type StoredSummary = Omit<BufferedMessageSummary, 'headers'> & { readonly headers: string };
+
 const SUMMARY_COLUMNS = `id, tenant, NULLIF(module, '') AS module, channel, correlation_keys AS "correlationKeys",
-  dedup_key AS "dedupKey", received_by AS "receivedBy", content_type AS "contentType",
+  dedup_key AS "dedupKey", received_by AS "receivedBy", headers, content_type AS "contentType",
   octet_length(body) AS "bodyBytes", ${headOf('body')}, created_at AS "createdAt", expires_at AS "expiresAt"`;
 
 /** The messages that have not expired, oldest first. Uses the primary key. */
@@ -39,7 +42,12 @@ export async function listBufferedMessages(
   whereFiltered(builder, filter, lists.bufferedMessages, {
     correlationKey: bound('? = ANY(correlation_keys)'),
   });
-  const query = { list: 'list_buffered_messages', table: 'buffered_message', builder, page };
-  const { rows, nextCursor } = await readLargePage<WithHead<BufferedMessageSummary>>(database, query, 'asc');
-  return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
+  const open = opening<StoredSummary>((row) => row.tenant, ['headers']);
+  const query = { list: 'list_buffered_messages', table: 'buffered_message', builder, page, open };
+  const { rows, nextCursor } = await readLargePage<WithHead<StoredSummary>>(database, query, 'asc');
+  const messages = rows.map((row) => ({
+    ...withOpenSize(database.cipher, 'bodyBytes', row),
+    headers: JSON.parse(row.headers) as BufferedMessageSummary['headers'],
+  }));
+  return { rows: messages, nextCursor };
 }

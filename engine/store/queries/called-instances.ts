@@ -3,6 +3,7 @@ import type { Knex } from 'knex';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
+import { SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
 import type { CalledInstanceWrite } from '../instances/calls.ts';
 import { rowsInScope } from './scope.ts';
 
@@ -27,7 +28,7 @@ export const READ_CALLED_INSTANCES = {
   text: `
 SELECT id, instance_id AS "instanceId", call_id AS "callId", parent_id AS "parentId", part_id AS "partId",
   element_id AS "elementId", tenant, module, deployment_id AS "deploymentId", process_id AS "processId",
-  business_key AS "businessKey", status, created_at AS "createdAt", ended_at AS "endedAt"
+  ${SHOWN_BUSINESS_KEY} AS "businessKey", status, created_at AS "createdAt", ended_at AS "endedAt"
 FROM called_instance
 WHERE id = ANY($1::uuid[])`,
 };
@@ -36,7 +37,8 @@ export const readCalledInstances = returningRows<CalledInstanceRow, [ids: readon
   READ_CALLED_INSTANCES,
 );
 
-const COMMON = 'tenant, module, deployment_id, process_id, business_key, status, created_at, ended_at';
+const COMMON =
+  'tenant, module, deployment_id, process_id, business_key, is_key_hidden, status, created_at, ended_at';
 
 /** The two halves of `instancesAndCalls`. */
 export const ROOTS = `(SELECT id, id AS root_id, NULL::uuid AS parent_id, 0 AS call_id, NULL::text AS element_id, ${COMMON} FROM instance)`;

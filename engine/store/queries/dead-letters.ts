@@ -1,4 +1,4 @@
-/** Reads dead letters for operators. A list has no body and no header, because a sender may have put anything there. */
+/** Reads dead letters for operators. A list has no body, and reads the headers only for the sender's marks. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
@@ -9,7 +9,7 @@ import { rowsInScope, type Scoped } from './scope.ts';
 
 export type DeadLetterFilter = Scoped & FilterOf<typeof lists.deadLetters>;
 
-export interface DeadLetterSummary extends Omit<DeadLetterWrite, 'start' | 'headers' | 'body'> {
+export interface DeadLetterSummary extends Omit<DeadLetterWrite, 'start' | 'body'> {
   readonly deploymentId: string | null;
   readonly processId: string | null;
   readonly startEventId: string | null;
@@ -21,12 +21,11 @@ export interface DeadLetterSummary extends Omit<DeadLetterWrite, 'start' | 'head
 
 export interface DeadLetterRow extends DeadLetterSummary {
   readonly trigger: number | null;
-  readonly headers: Readonly<Record<string, string>>;
   readonly body: Buffer;
 }
 
 const SUMMARY_COLUMNS = `id, kind, tenant, module, channel, message_key AS "messageKey", signal_name AS "signalName",
-  deployment_id AS "deploymentId", process_id AS "processId", start_event_id AS "startEventId",
+  deployment_id AS "deploymentId", process_id AS "processId", start_event_id AS "startEventId", headers,
   content_type AS "contentType", octet_length(body) AS "bodyBytes", ${headOf('body')}, code, message, attempts,
   created_at AS "createdAt", updated_at AS "updatedAt"`;
 
@@ -39,7 +38,7 @@ export async function listDeadLetters(
   const { knex } = database;
   const builder = rowsInScope(database, 'dead_letter', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
   whereFiltered(builder, filter, lists.deadLetters, CREATED);
-  const open = opening<DeadLetterSummary>((row) => row.tenant, ['message']);
+  const open = opening<DeadLetterSummary>((row) => row.tenant, ['message'], ['headers']);
   const query = { list: 'list_dead_letters', table: 'dead_letter', builder, page, open };
   const { rows, nextCursor } = await readLargePage<WithHead<DeadLetterSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
@@ -49,7 +48,7 @@ export async function listDeadLetters(
 export const READ_DEAD_LETTER = {
   name: 'read_dead_letter',
   text: `
-SELECT ${SUMMARY_COLUMNS}, trigger, headers, body
+SELECT ${SUMMARY_COLUMNS}, trigger, body
 FROM dead_letter
 WHERE id = $1::uuid`,
 };

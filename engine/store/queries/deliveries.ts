@@ -7,6 +7,7 @@ import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { doubtSinceOf, IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
 import { undoableCallOf } from '../tasks/contract-rules.ts';
+import { HIDDEN_ERROR, hidingDeliveryErrors, storedSecrets } from '../tasks/hidden-errors.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -52,10 +53,13 @@ const SHOWN_DOUBT = `CASE WHEN state = 'poisoned' AND transport = 'http' THEN ${
 export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS effect, ${SHOWN_DOUBT} AS "doubtSince",
   ${isKeyExpired('outbox')} AS "isKeyExpired", ${IS_ADDRESS_CHANGED} AS "isAddressChanged"`;
 
+/** Open a row that has these columns with `hidingDeliveryErrors`. */
+export const LAST_ERROR = `last_error AS "lastError", ${HIDDEN_ERROR}`;
+
 const COLUMNS = `id, tenant, module, version, channel, transport, state, ${COUNTED_ATTEMPTS}, deadline,
   deployment_id AS "deploymentId", process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", visible_at AS "visibleAt",
-  last_error AS "lastError", ${FAILING_SINCE}, ${DOUBT_COLUMNS}, created_at AS "createdAt"`;
+  ${FAILING_SINCE}, ${DOUBT_COLUMNS}, created_at AS "createdAt"`;
 
 /** Lists deliveries, oldest first. Uses the primary key, `outbox_poisoned`, `outbox_failing` or `outbox_instance`. */
 export function listDeliveries(
@@ -63,12 +67,14 @@ export function listDeliveries(
   filter: DeliveryFilter,
   page: PageRequest,
 ): Promise<Page<DeliveryRow>> {
-  const builder = rowsInScope(database, 'outbox', filter.scope).select(database.knex.raw(COLUMNS));
+  const builder = rowsInScope(database, 'outbox', filter.scope).select(
+    database.knex.raw(`${COLUMNS}, ${LAST_ERROR}`),
+  );
   whereFiltered(builder, filter, lists.deliveries, {
     state: stateIs('state', 'poisoned'),
     failing: either(IS_FAILING, `NOT (${IS_FAILING})`),
   });
-  const open = opening<DeliveryRow>((row) => row.id, ['lastError']);
+  const open = hidingDeliveryErrors(opening<DeliveryRow>((row) => row.id, ['lastError']));
   const table = 'outbox';
   const failing =
     filter.failing === true ? [{ table, index: 'outbox_failing', where: IS_FAILING }] : undefined;
@@ -95,7 +101,7 @@ export interface FailingChannel extends Pick<Sent, 'tenant' | 'module' | 'channe
 }
 
 const OLDEST_OF_CHANNEL = `CROSS JOIN LATERAL (
-  SELECT instance_id AS "instanceId", ${COUNTED_ATTEMPTS}, last_error AS "lastError" FROM outbox WHERE id = "deliveryId" LIMIT 1
+  SELECT instance_id AS "instanceId", ${COUNTED_ATTEMPTS}, ${LAST_ERROR} FROM outbox WHERE id = "deliveryId" LIMIT 1
 ) AS oldest`;
 
 /**
@@ -133,7 +139,7 @@ export function countFailingDeliveries(
 
 /** This works like `countFailingDeliveries`, and decrypts the errors. */
 export const listFailingChannels: typeof countFailingDeliveries = async (database, ...rest) =>
-  opening<FailingChannel>((row) => row.deliveryId, ['lastError'])(
+  hidingDeliveryErrors(opening<FailingChannel>((row) => row.deliveryId, ['lastError']))(
     database.cipher,
     await countFailingDeliveries(database, ...rest),
   );
@@ -142,7 +148,8 @@ export const listFailingChannels: typeof countFailingDeliveries = async (databas
 export const READ_DELIVERY_STATE = {
   name: 'read_delivery_state',
   text: `
-SELECT ${COLUMNS}, ${needsDecision('outbox')} AS "needsDecision", ${undoableCallOf('outbox')} AS "undoableCall"
+SELECT ${COLUMNS}, ${needsDecision('outbox')} AS "needsDecision", ${undoableCallOf('outbox')} AS "undoableCall",
+  ${storedSecrets()} AS secrets
 FROM outbox
 WHERE id = $1::uuid`,
 };
@@ -154,6 +161,7 @@ export type DeliveryState = Pick<
 
 /** Returns null if there is no such delivery, or it has been sent. */
 export const readDeliveryState = returningFirst<
-  Omit<DeliveryRow, 'lastError'> & Pick<Delivery, 'undoableCall'> & { readonly needsDecision: boolean },
+  Omit<DeliveryRow, 'lastError'> &
+    Pick<Delivery, 'undoableCall' | 'secrets'> & { readonly needsDecision: boolean },
   [id: string]
 >(READ_DELIVERY_STATE);

@@ -4,8 +4,10 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
 import { needsDecision } from '../outbox/doubt.ts';
 import { JOB_ELEMENT } from '../runs/jobs.ts';
+import { NEEDS_DECISION } from '../tasks/doubt.ts';
 import { bound, CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -44,7 +46,7 @@ export interface IncidentRow {
 const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_id AS "instanceId",
   element_id AS "elementId", subject_id AS "subjectId", code, message, created_at AS "createdAt",
   interrupted_call -> 'number' AS "callNumber",
-  (SELECT business_key FROM instance WHERE id = incident.instance_id) AS "businessKey"`;
+  (SELECT ${SHOWN_BUSINESS_KEY} FROM instance WHERE id = incident.instance_id) AS "businessKey"`;
 
 const KEY_COLUMN = `COALESCE(interrupted_call ->> 'idempotencyKey',
   (SELECT idempotency_key FROM external_task WHERE id = incident.subject_id),
@@ -190,8 +192,6 @@ export const readFirstIncidents = returningRows<FirstIncident, [instanceIds: rea
 export interface StuckWork {
   readonly kind: 'task-terminal' | 'delivery-poisoned' | 'outcome-unknown';
   readonly subjectId: string;
-  /** The number of attempts that a task has had. */
-  readonly generation: number | null;
   /** The reason why a person must decide about this work before it is done again. */
   readonly obstacle: 'outcome-unknown' | 'replay-forbidden' | null;
   /** The number of the instance's open incidents, including those beyond the limit. */
@@ -202,16 +202,16 @@ export interface StuckWork {
 export const READ_STUCK_WORK = {
   name: 'read_stuck_work',
   text: `
-SELECT kind, "subjectId", generation, obstacle, count(*) OVER () AS "totalCount"
+SELECT kind, "subjectId", obstacle, count(*) OVER () AS "totalCount"
 FROM (
-  SELECT i.id, i.kind, i.subject_id AS "subjectId", t.generation,
+  SELECT i.id, i.kind, i.subject_id AS "subjectId",
     CASE
       WHEN t.policy -> 'contract' ->> 'isReplayForbidden' = 'true' THEN 'replay-forbidden'
-      WHEN i.kind = 'outcome-unknown' OR i.code = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN' THEN 'outcome-unknown'
+      WHEN i.kind = 'outcome-unknown' OR ${NEEDS_DECISION} THEN 'outcome-unknown'
       WHEN (SELECT ${needsDecision('o')} FROM outbox AS o WHERE o.id = i.subject_id) THEN 'outcome-unknown'
     END AS obstacle
-  FROM (SELECT id, kind, subject_id, code, resolved_at FROM incident WHERE instance_id = $1::uuid OFFSET 0) AS i
-  LEFT JOIN LATERAL (SELECT generation, policy FROM external_task WHERE id = i.subject_id OFFSET 0) AS t ON true
+  FROM (SELECT id, kind, subject_id, resolved_at FROM incident WHERE instance_id = $1::uuid OFFSET 0) AS i
+  LEFT JOIN LATERAL (SELECT policy, state, generation, failures, lost_locks FROM external_task WHERE id = i.subject_id OFFSET 0) AS t ON true
   WHERE i.resolved_at IS NULL AND i.subject_id IS NOT NULL AND (SELECT status FROM instance WHERE id = $1::uuid) = 'running'
 ) AS stuck
 ORDER BY obstacle NULLS FIRST, id

@@ -5,9 +5,17 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
+import { SHOWN_ALIAS_VALUE, SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
 import { openingPacked, openPacked } from '../instances/packed-text.ts';
 import { openValue } from '../instances/values.ts';
-import { COUNTED_ATTEMPTS, DOUBT_COLUMNS, FAILING_SINCE, type DeliveryRow } from './deliveries.ts';
+import { hidingDeliveryErrors } from '../tasks/hidden-errors.ts';
+import {
+  COUNTED_ATTEMPTS,
+  DOUBT_COLUMNS,
+  FAILING_SINCE,
+  LAST_ERROR,
+  type DeliveryRow,
+} from './deliveries.ts';
 import { readEndedPage } from './ended-list.ts';
 import { ENDS_LIST, hasReachedAny, type EndRef } from './ends.ts';
 import {
@@ -90,14 +98,14 @@ function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): Instanc
 }
 
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId",
-  business_key AS "businessKey", active_elements AS "activeElements", status, turn,
+  ${SHOWN_BUSINESS_KEY} AS "businessKey", active_elements AS "activeElements", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
   created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${ENDS_LIST} AS ends,
   rerun_of AS "rerunOf", rerun_as AS "rerunAs", rerun_from AS "rerunFrom"`;
 
-/** SQL that selects instance ids by business key or alias value. Bind the key to both parameters. */
-export const IDS_BY_KEY =
-  'SELECT id FROM instance WHERE business_key = ? UNION ALL SELECT instance_id FROM alias WHERE value = ?';
+/** SQL that selects instance ids by a business key or alias value that readers see. Bind the key to both parameters. */
+export const IDS_BY_KEY = `SELECT id FROM instance WHERE business_key = ? AND NOT is_key_hidden
+UNION ALL SELECT instance_id FROM alias WHERE value = ? AND NOT is_hidden`;
 
 export const INSTANCE_LIST = 'list_instances';
 
@@ -158,7 +166,7 @@ const CONDITIONS: Conditions<InstanceFilter> = {
     );
     const equalities = given.map(([column]) => `${column} = ?`).join(' AND ');
     return [
-      `instance.id IN (SELECT instance_id FROM alias WHERE ${equalities})`,
+      `instance.id IN (SELECT instance_id FROM alias WHERE ${equalities} AND NOT is_hidden)`,
       ...given.map(([, text]) => String(text)),
     ];
   },
@@ -244,14 +252,14 @@ export interface AliasRow {
   readonly isUnique: boolean;
 }
 
-/** Uses `alias_instance`. */
+/** Uses `alias_instance`. It sorts by what is shown, because the order would tell of a hidden value. */
 export const READ_INSTANCE_ALIASES = {
   name: 'read_instance_aliases',
   text: `
-SELECT name, value, is_unique AS "isUnique"
+SELECT name, ${SHOWN_ALIAS_VALUE} AS value, is_unique AS "isUnique"
 FROM alias
 WHERE instance_id = $1::uuid
-ORDER BY name, value
+ORDER BY 1, 2, 3
 LIMIT 1000`,
 };
 
@@ -309,7 +317,7 @@ export const READ_INSTANCE_DELIVERIES = {
   text: `
 SELECT id, tenant, module, channel, transport, process_id AS "processId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey",
-  state, ${COUNTED_ATTEMPTS}, visible_at AS "visibleAt", last_error AS "lastError", ${FAILING_SINCE}, ${DOUBT_COLUMNS},
+  state, ${COUNTED_ATTEMPTS}, visible_at AS "visibleAt", ${LAST_ERROR}, ${FAILING_SINCE}, ${DOUBT_COLUMNS},
   created_at AS "createdAt"
 FROM outbox
 WHERE instance_id = $1::uuid
@@ -318,7 +326,7 @@ LIMIT 1000`,
 };
 
 export const readInstanceDeliveries = returningRows<OpenDeliveryRow, [id: string]>(READ_INSTANCE_DELIVERIES, {
-  open: opening<OpenDeliveryRow>((row) => row.id, ['lastError']),
+  open: hidingDeliveryErrors(opening<OpenDeliveryRow>((row) => row.id, ['lastError'])),
 });
 
 export interface HistoryTurnRow {

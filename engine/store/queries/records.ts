@@ -1,4 +1,5 @@
 /** Reads and changes the records of data stores for operators. */
+import type { Secrets } from '../../core/secrets/mark-types.ts';
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
@@ -45,19 +46,23 @@ export async function listDataRecords(
 }
 
 type RecordColumns = Omit<DataRecord, keyof RecordName>;
+type WithMarks<Record> = Record & { readonly secrets: Secrets | null };
 
 /** Uses `data_record_pkey`. */
 export const READ_DATA_RECORD = {
   name: 'read_data_record',
   text: `
-SELECT value, created_at AS "createdAt", updated_at AS "updatedAt"
+SELECT value, secrets, created_at AS "createdAt", updated_at AS "updatedAt"
 FROM data_record
 WHERE tenant = $1::text AND store = $2::text AND key = $3::text`,
 };
 
-export async function readDataRecord(database: Database, name: RecordName): Promise<DataRecord | null> {
+export async function readDataRecord(
+  database: Database,
+  name: RecordName,
+): Promise<WithMarks<DataRecord> | null> {
   const { tenant, store, key } = name;
-  const [row] = await database.run<RecordColumns>(READ_DATA_RECORD, [tenant, store, key]);
+  const [row] = await database.run<WithMarks<RecordColumns>>(READ_DATA_RECORD, [tenant, store, key]);
   return row === undefined
     ? null
     : { tenant, store, key, ...row, value: database.cipher.open(row.value, tenant) };

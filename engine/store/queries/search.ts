@@ -221,8 +221,8 @@ FROM instance AS i
 WHERE i.id = ANY ($1::uuid[])
   AND (cardinality($2::text[]) = 0
     OR NOT ARRAY(SELECT t.id FROM instance_term AS t WHERE t.instance_id = i.id) && $2::text[])
-  AND ($3::text IS NULL OR i.business_key IS DISTINCT FROM $3::text
-    AND $3::text <> ALL (ARRAY(SELECT a.value FROM alias AS a WHERE a.instance_id = i.id)))`,
+  AND ($3::text IS NULL OR (i.business_key IS DISTINCT FROM $3::text OR i.is_key_hidden)
+    AND $3::text <> ALL (ARRAY(SELECT a.value FROM alias AS a WHERE a.instance_id = i.id AND NOT a.is_hidden)))`,
 };
 
 /** Returns the stored size of each existing instance, except the instances that the lookup `without` finds. */

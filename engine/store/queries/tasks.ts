@@ -1,15 +1,16 @@
 /** Reads external tasks for operators. It never reads a lock token or its hash, and a list has no body. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { RequestSecrets } from '../../core/secrets/mark-types.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies, type StoredTask } from '../tasks/bodies.ts';
-import { HIDDEN_ERROR, hidingErrors } from '../tasks/hidden-errors.ts';
+import { HIDDEN_ERROR, hidingErrors, storedSecrets } from '../tasks/hidden-errors.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { TASK_TERMS } from '../tasks/stored-terms.ts';
-import { either, whereFiltered, type FilterOf, idSuffix } from './filters.ts';
+import { either, idSuffix, whereFiltered, type FilterOf } from './filters.ts';
 import { readLargePage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
@@ -46,8 +47,8 @@ export interface TaskRow extends TaskSummary {
   readonly contentType: string;
   readonly body: Buffer;
   readonly lastErrorDetails: string | null;
-  /** The body of a send quoted this many sensitive values when it was stored. */
-  readonly quotedCount: number | null;
+  /** Give the row to `secretsOfRow`, which knows the rows of earlier releases. */
+  readonly secrets: RequestSecrets | null;
 }
 
 const openSummaries = hidingErrors(opening<TaskSummary>((task) => task.id, ['lastError', 'progress']));
@@ -109,7 +110,7 @@ export const READ_EXTERNAL_TASK = {
   name: 'read_external_task',
   text: `
 SELECT ${SUMMARY_COLUMNS}, headers, content_type AS "contentType", body, value_bytes AS "valueBytes",
-  last_error_details AS "lastErrorDetails", (policy ->> 'quotedCount')::integer AS "quotedCount"
+  last_error_details AS "lastErrorDetails", ${storedSecrets()} AS secrets
 FROM external_task
 WHERE id = $1::uuid`,
 };

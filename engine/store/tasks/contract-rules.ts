@@ -25,6 +25,13 @@ export const IS_JOB = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
 /** The call of the task `t` was interrupted. Its lock then serves for nothing but the worker's report. */
 export const IS_INTERRUPTED = `(t.policy -> 'isInterrupted' IS NOT NULL)`;
 
+/** This holds for a task or outbox row whose call's timeout has passed during its latest attempt. */
+export const IS_OVERDUE = `(policy -> 'overdue' IS NOT NULL)`;
+
+/** SQL for the wait that a task or outbox row fires like a timer, and for its part. */
+export const FIRED_WAIT_ID = `COALESCE(policy #>> '{overdue,waitId}', policy ->> 'terminalWaitId')::integer`;
+export const FIRED_PART_ID = `COALESCE(policy #>> '{overdue,partId}', policy ->> 'terminalPartId')::integer`;
+
 /**
  * Returns SQL for the `UndoableCall` of a task or outbox row as JSON, which is null for any other request. A row has the id of
  * its wait only once it is interrupted or has a handler. Otherwise that id follows the number in the key of the first attempt.
@@ -37,7 +44,7 @@ export function undoableCallOf(row: string): string {
   ) END`;
 }
 
-/** A deadline does not cut the lock of a call that can be undone, because compensation needs the worker's report. */
+/** A deadline does not cut the lock of a guarded call, because its instance needs the worker's report. */
 export function lockDeadline(deadline: string, policy: string): string {
   return `CASE WHEN ${policy} -> 'isUndoable' IS NULL THEN ${deadline} END`;
 }

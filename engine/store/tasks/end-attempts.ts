@@ -22,6 +22,7 @@ import {
   RETURNING_INCIDENT,
   type WithIncident,
 } from '../raised-incidents.ts';
+import { FIRED_PART_ID, FIRED_WAIT_ID, IS_OVERDUE } from './contract-rules.ts';
 import { addAttemptEvent, HAS_PUBLISHED } from './publish.ts';
 import type { Attempt } from './receipts.ts';
 import type { StoredPolicy, TaskRecord } from './settle.ts';
@@ -45,10 +46,10 @@ export interface TaskChange {
   readonly incidentCode: string | null;
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
-  /** The task's policy is to remember that this attempt may have had its effect, what its error hides, and its broken transfers. */
-  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers'>;
-  /** This is the last error without its sensitive values. It is absent if the task's errors have had none. */
-  readonly shownMessage?: string | null;
+  /** The task's policy is to remember that this attempt may have had its effect, that its error is hidden, and its broken transfers. */
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'secrets' | 'brokenTransfers'>;
+  /** Readers get this in place of the last error. It is absent if they may see that. */
+  readonly shownMessage?: string;
 }
 
 /** A decision that was made without the database's time has an invalid date. The statement then takes its own time. */
@@ -141,7 +142,8 @@ WITH ended AS (
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
   RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, c.was_state,
-    COALESCE(c.shown_message, t.last_error) AS last_error, t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code,
+    CASE WHEN t.last_error IS NOT NULL THEN COALESCE(c.shown_message, t.last_error) END AS last_error,
+    t.policy, t.idempotency_key, c.is_caught, c.incident_id, c.incident_code,
     CASE WHEN ${HAS_PUBLISHED} AND c.was_owner IS NOT NULL THEN ${addAttemptEvent('attemptFailed')} END AS is_told
 ),
 attempted AS (${inserting(CHANGES.parameterCount, 'a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)')}
@@ -165,9 +167,9 @@ raised AS (
 ${QUEUE_NOTICES},
 told AS (
   INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
-  SELECT instance_id, (policy ->> 'terminalWaitId')::integer, element_id, now(), (policy ->> 'terminalPartId')::integer, held
+  SELECT instance_id, ${FIRED_WAIT_ID}, element_id, now(), ${FIRED_PART_ID}, held AND policy -> 'isInterrupted' IS NULL
   FROM ended
-  WHERE is_caught
+  WHERE is_caught OR ${IS_OVERDUE}
   ON CONFLICT (instance_id, wait_id) DO NOTHING
 )
 SELECT ended.id, raised.incident
@@ -187,7 +189,6 @@ export async function endAttempts(
           endedAt: attempt?.endedAt,
           ...next,
           message: storableText(runner, next.message),
-          shownMessage: storableText(runner, next.shownMessage ?? null),
           details: storableText(runner, next.details),
         },
   );
@@ -198,7 +199,6 @@ export async function endAttempts(
           ...attempt,
           error: storableText(runner, attempt.error),
           errorCode: storableText(runner, attempt.errorCode),
-          shownCode: storableText(runner, attempt.shownCode ?? null),
         },
   );
   const attempts = ATTEMPTS.values('many', kept, runner.cipher);

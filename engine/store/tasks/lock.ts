@@ -4,11 +4,12 @@
  * - Every guard is in the WHERE clause and uses the database's clock: the owner matches, the lock has not expired, and any token
  *   matches. A CHECK ensures that a terminal task has no owner, so the state need not be tested.
  * - Each function is one statement on one row. If it returns no row, nothing was changed, and `explainTask` says why.
- * - A lock never outlives the timeout of its attempt, nor the task's deadline unless the call can be undone.
+ * - A lock never outlives the timeout of its attempt, nor the task's deadline unless the call is guarded.
  * - A statement holds no other row while it waits for a turn that has locked the task.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { GOVERNS_ATTEMPTS, lockEnd, provesLock, IS_INTERRUPTED } from './contract-rules.ts';
+import { textsHiddenBy } from './hidden-errors.ts';
 import type { TaskPlace } from './tasks.ts';
 
 /** Identifies a task, a worker that acts on it, and the token that proves the worker's lock. */
@@ -29,9 +30,13 @@ const LOCKED = `t.id = $1::uuid
 export const HELD = `${LOCKED}
   AND NOT ${IS_INTERRUPTED}`;
 
-/** Builds the condition that the task `t` has no secrets and belongs to one of the deployments, unless that parameter is null. */
-export const isPlainAmong = (ids: string): string =>
-  `(${ids}::text[] IS NULL OR (t.deployment_id = ANY (${ids}::text[]) AND t.policy -> 'hasSecrets' IS NULL))`;
+/**
+ * Builds the condition that readers get the notes of the task `t`, unless the parameter is null. It lists the deployments with
+ * secrets, whose tasks from earlier releases have no marks.
+ */
+export const showsNotes = (ids: string): string =>
+  `(${ids}::text[] IS NULL OR (${textsHiddenBy('t.policy')} IS NULL
+    AND (t.deployment_id <> ALL (${ids}::text[]) OR COALESCE(t.policy -> 'secrets', t.policy #> '{contract,isStep}') IS NOT NULL)))`;
 
 const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;
 
@@ -133,7 +138,7 @@ export const NOTE_PROGRESS: Statement = {
 UPDATE external_task AS t
 SET progress = $4::text, progress_at = now()
 WHERE ${HELD}
-  AND ${isPlainAmong('$5')}
+  AND ${showsNotes('$5')}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
@@ -142,7 +147,7 @@ export async function noteProgress(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
   progress: string,
-  onlyDeploymentIds: readonly string[] | null = null,
+  secretDeploymentIds: readonly string[] | null = null,
 ): Promise<HeldLock | null> {
   const sealed = connection.cipher.seal(progress, taskId);
   const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [
@@ -150,7 +155,7 @@ export async function noteProgress(
     workerId,
     tokenHash,
     sealed,
-    onlyDeploymentIds,
+    secretDeploymentIds,
   ]);
   return row ?? null;
 }

@@ -3,7 +3,7 @@
  * whatever ends their attempt. The row also remembers the attempt's last call and its total size.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { HELD, isPlainAmong, type HeldLock, type TaskClaimant } from './lock.ts';
+import { HELD, showsNotes, type HeldLock, type TaskClaimant } from './lock.ts';
 
 /** Returns SQL that adds an event about the present attempt of the task `t`. */
 export function addAttemptEvent(type: 'published' | 'attemptFailed', data = 'NULL'): string {
@@ -26,7 +26,7 @@ SET published_attempt = t.generation, published_sequence = COALESCE($4::integer,
 WHERE ${HELD}
   AND ($4::integer IS NULL OR $4::integer > ${SEQUENCE})
   AND ${BYTES} + $5::integer <= $6::integer
-  AND ${isPlainAmong('$8')}
+  AND ${showsNotes('$8')}
 RETURNING ${LOCK_COLUMNS}, ${addAttemptEvent('published', '$7::text')} AS "isAdded"`,
 };
 
@@ -37,7 +37,7 @@ export const READ_PUBLISHED: Statement = {
 SELECT ${LOCK_COLUMNS}, ${SEQUENCE} AS sequence
 FROM external_task AS t
 WHERE ${HELD}
-  AND ${isPlainAmong('$4')}`,
+  AND ${showsNotes('$4')}`,
 };
 
 export interface PublishedValues {
@@ -49,8 +49,8 @@ export interface PublishedValues {
 
 export interface StoredNote {
   readonly json: string;
-  /** A task with secrets, or of any other deployment, is treated as if its lock were not held, because `json` may quote its secrets. Null allows all. */
-  readonly onlyDeploymentIds: readonly string[] | null;
+  /** Unless this is null, a task whose notes are hidden is treated as if its lock were not held (`showsNotes`). */
+  readonly secretDeploymentIds: readonly string[] | null;
 }
 
 /**
@@ -71,13 +71,13 @@ export async function publishValues(
     Buffer.byteLength(json),
     maxBytes,
     connection.cipher.seal(stored.json, taskId),
-    stored.onlyDeploymentIds,
+    stored.secretDeploymentIds,
   ];
   const [added] = await connection.run<HeldLock>(PUBLISH_VALUES, values);
   if (added !== undefined) return { isOverLimit: false, ...added };
   const [held] = await connection.run<HeldLock & { sequence: number }>(READ_PUBLISHED, [
     ...lock,
-    stored.onlyDeploymentIds,
+    stored.secretDeploymentIds,
   ]);
   return held === undefined ? null : { isOverLimit: (sequence ?? Infinity) > held.sequence, ...held };
 }

@@ -3,6 +3,7 @@
  * gets a receipt. A completed attempt also serves as its task's receipt, unless an earlier release stored a row in each table.
  * The completion id that the SDKs derive from the attempt is stored as an empty string.
  */
+import type { RequestSecrets } from '../../core/secrets/mark-types.ts';
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
@@ -25,7 +26,7 @@ export interface Attempt {
   /** Why the engine did not accept the output. */
   readonly reasonCode: string | null;
   readonly errorCode: string | null;
-  /** People get this in place of a code that quotes a sensitive value. The flow gets the code. */
+  /** Readers get this in place of a hidden code. The flow gets the code. */
   readonly shownCode?: string | null;
   readonly outcome: FailureKind | null;
   readonly error: string | null;
@@ -57,6 +58,8 @@ export interface FoundReceipt
   readonly isBlocked: boolean;
   /** This is set if the task was withdrawn and its call has undo steps. */
   readonly undoableCall?: UndoableCall | null;
+  /** A withdrawn task leaves its marks here, without those of its body, for the late report of its worker. */
+  readonly secrets?: RequestSecrets | null;
 }
 
 /** Returns the rows to store for the receipts, given the attempts that the same commit stores. */
@@ -84,28 +87,28 @@ export const FIND_RECEIPTS: Statement = {
 SELECT r.of, task_id AS "taskId", generation, status, channel, instance_id AS "instanceId", lock_owner AS "lockOwner",
   token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash", reason_code AS "reasonCode",
   retries, ended_at AS "endedAt", deployment_id AS "deploymentId", d.tenant, d.module,
-  undoable_call AS "undoableCall",
+  undoable_call AS "undoableCall", secrets,
   EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
 FROM (
   SELECT 'task' AS of, task_id, generation, outcome AS status, channel, instance_id, lock_owner,
     CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash,
     CASE completion_id WHEN '' THEN task_id || '-' || generation ELSE completion_id END AS completion_id,
     body_hash, NULL AS reason_code,
-    NULL::integer AS retries, created_at AS ended_at, deployment_id, undoable_call
+    NULL::integer AS retries, created_at AS ended_at, deployment_id, undoable_call, secrets
   FROM receipt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
   SELECT 'task', task_id, generation, status, channel, instance_id, lock_owner, NULL, completion_id, body_hash,
-    NULL, NULL, ended_at, NULL, NULL
+    NULL, NULL, ended_at, NULL, NULL, NULL
   FROM task_attempt AS a
   WHERE task_id = ANY ($1::uuid[]) AND ${SERVES_AS_RECEIPT}
   UNION ALL
   SELECT 'attempt', task_id, generation, status, channel, instance_id, lock_owner, token_hash, completion_id, body_hash,
-    reason_code, retries, ended_at, NULL, NULL
+    reason_code, retries, ended_at, NULL, NULL, NULL
   FROM task_attempt
   WHERE task_id = ANY ($1::uuid[])
   UNION ALL
-  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, NULL
+  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, NULL, NULL
   FROM run_step
   WHERE id = ANY ($1::uuid[]) AND outcome = 'CANCELLED'
 ) AS r

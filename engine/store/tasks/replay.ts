@@ -6,7 +6,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
-import { HIDDEN_ERROR, hidingErrors } from './hidden-errors.ts';
+import { HIDDEN_ERROR, hidingErrors, storedSecrets } from './hidden-errors.ts';
 import { TASK_TERMS } from './stored-terms.ts';
 
 export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {
@@ -41,7 +41,7 @@ export async function readReplayableTask(
   return (await withWholeBodies(runner, rows))[0] ?? null;
 }
 
-/** Uses the primary key. The new policy keeps the task's link to its boundary event, its undo flags, its fairness key and what it hides. */
+/** Uses the primary key. The new policy keeps the task's link to its boundary event, the marks of a guarded call, its fairness key and what it hides. */
 export const UPGRADE_TASK: Statement = {
   name: 'upgrade_task',
   text: `
@@ -50,9 +50,10 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
   policy = jsonb_set($5::jsonb, '{contract,backoff,maxAttempts}', to_jsonb($6::integer), false) || jsonb_strip_nulls(
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
-      'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
-      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden', 'quotedCount', policy -> 'quotedCount',
-      'hasSecrets', policy -> 'hasSecrets'))
+      'catchesUnknown', policy -> 'catchesUnknown', 'outlastsDeadline', policy -> 'outlastsDeadline', 'overdue', policy -> 'overdue',
+      'terms', policy -> 'terms', 'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
+      'fairnessKey', policy -> 'fairnessKey'))
+    || CASE WHEN ${storedSecrets()} IS NULL THEN '{}' ELSE jsonb_build_object('secrets', ${storedSecrets()}) END
 WHERE id = $1::uuid`,
 };
 

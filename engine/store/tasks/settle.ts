@@ -9,14 +9,13 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import type { Doubt } from '../../ports/task-completion.ts';
+import type { RequestSecrets } from '../../core/secrets/mark-types.ts';
 import type { Probe, Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { withWholeBodies } from './bodies.ts';
-import { attemptEnd, lockEnd, IS_INTERRUPTED } from './contract-rules.ts';
-import type { HiddenError } from './hidden-errors.ts';
+import { attemptEnd, IS_INTERRUPTED, lockEnd } from './contract-rules.ts';
 import { TASK_TERMS } from './stored-terms.ts';
 
 /** The fields of a task's column `policy` that the engine's code reads. */
@@ -29,18 +28,24 @@ export interface StoredPolicy {
   readonly fairnessKey?: string;
   /** The call has a boundary event that catches the task turning terminal. */
   readonly terminalWaitId?: number;
-  /** Compensation can undo the call. */
+  /** That wait is also fired for an unknown outcome under `effect: once`. */
+  readonly catchesUnknown?: true;
+  /** The call is guarded. */
   readonly isUndoable?: true;
+  /** No attempt begins after the task's deadline, but its worker is not told of that time. */
+  readonly outlastsDeadline?: true;
+  /** The call's timeout has passed during this attempt. If it ends without a result, this wait is fired. */
+  readonly overdue?: { readonly waitId: number; readonly partId: number | null };
   /** The call was interrupted, and the task stays only for its worker's report. */
   readonly isInterrupted?: true;
-  /** An attempt of an undoable call has ended without telling whether it had an effect. */
-  readonly isInDoubt?: true;
-  /** This is the strongest reason to think that a failed attempt of an undoable call had an effect. */
-  readonly doubt?: Doubt;
-  /** The task's instance has sensitive values, perhaps by a package of which this replica has not heard. */
-  readonly hasSecrets?: true;
-  /** The last error quotes sensitive values at these positions. */
-  readonly hidden?: HiddenError;
+  /** An ended attempt may have had its effect. Read it with `isTaskInDoubt`, which knows the rows of earlier releases. */
+  readonly isInDoubt?: boolean;
+  /** A worker has returned a result although it was told to stop. Releases before 0.9.0 stored the other two values. */
+  readonly doubt?: 'result-after-stop' | 'unstated' | 'unanswered';
+  /** The task's channel is harmless. */
+  readonly terms?: { readonly isReadOnly?: true };
+  /** Read it with `secretsOfRow`, which knows the rows of earlier releases. */
+  readonly secrets?: RequestSecrets;
   /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */
   readonly brokenTransfers?: number;
   readonly probe?: Probe;

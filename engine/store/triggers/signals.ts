@@ -8,6 +8,7 @@
  */
 import type { TraceContext } from '../../../base/http/trace-context.ts';
 import { derivedId } from '../../../base/new-id.ts';
+import type { Secrets } from '../../core/secrets/mark-types.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
 import { notSetAside } from './set-aside.ts';
@@ -63,6 +64,8 @@ export interface ThrownSignal {
   readonly name: string;
   /** The signal's payload, encoded as a string. */
   readonly payload: string;
+  /** The marks of the payload, if its thrower has any. */
+  readonly secrets?: Secrets | undefined;
   /** The instance that threw the signal gets no delivery, because it has already received it. An external signal has no thrower. */
   readonly throwerId: string | null;
   /** Names the throw, if its instance has stable keys. */
@@ -81,11 +84,12 @@ export const THROW_SIGNALS = {
   name: 'throw_signals',
   text: `
 WITH inserted AS (
-  INSERT INTO signal_delivery (tenant, name, payload, trace, cause_id, instance_id, deployment_id, process_id, start_event_id, trigger)
+  INSERT INTO signal_delivery (tenant, name, payload, trace, cause_id, instance_id, deployment_id, process_id, start_event_id, trigger,
+    secrets)
   SELECT t.tenant, t.name, t.payload, t.trace::jsonb, t.cause_id, r.instance_id, r.deployment_id, r.process_id, r.start_event_id,
-    r.trigger
-  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[], $5::text[], $6::uuid[]) WITH ORDINALITY
-    AS t (tenant, name, payload, thrower_id, trace, cause_id, number)
+    r.trigger, t.secrets::jsonb
+  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[], $5::text[], $6::uuid[], $7::text[]) WITH ORDINALITY
+    AS t (tenant, name, payload, thrower_id, trace, cause_id, secrets, number)
   CROSS JOIN LATERAL (
     SELECT w.instance_id, NULL::text AS deployment_id, NULL::text AS process_id, NULL::text AS start_event_id,
       NULL::integer AS trigger
@@ -115,6 +119,7 @@ export async function throwSignals(
     signals.map((signal) => signal.throwerId),
     signals.map(({ trace }) => (trace === undefined ? null : JSON.stringify(trace))),
     signals.map(({ causeId }) => causeId ?? null),
+    signals.map(({ secrets }) => (secrets === undefined ? null : JSON.stringify(secrets))),
   ]);
   return reach ?? { instances: 0, starts: 0 };
 }
@@ -198,6 +203,7 @@ export interface DueSignal {
   readonly tenant: string;
   readonly name: string;
   readonly payload: string;
+  readonly secrets?: Secrets;
   readonly target: SignalTarget;
   readonly trace?: TraceContext;
   /** The signal was thrown this long ago. */
@@ -222,16 +228,17 @@ export type SignalTarget =
  * the rows that a turn is delivering. A running sum of bytes bounds memory, but the first row is always returned.
  */
 const selectDue = (filter: string): string => `
-SELECT s.id, s.tenant, s.name, s.payload, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
+SELECT s.id, s.tenant, s.name, s.payload, s.secrets, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
   d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger, s.trace, s.cause_id AS "causeId",
   (extract(epoch FROM s.created_at) * 1000)::double precision AS "thrownAtMs",
   (extract(epoch FROM now() - s.created_at) * 1000)::double precision AS "lagMs"
 FROM (
   SELECT f.id, f.tenant, f.name, f.payload, f.instance_id, f.deployment_id, f.process_id, f.start_event_id,
-    f.trigger, f.trace, f.cause_id, f.created_at,
+    f.trigger, f.trace, f.cause_id, f.created_at, f.secrets,
     sum(octet_length(f.payload)) OVER (ORDER BY f.id) - octet_length(f.payload) AS bytes_before
   FROM (
-    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, cause_id, created_at
+    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, cause_id, created_at,
+      secrets
     FROM signal_delivery
     WHERE NOT held AND id > 0 AND ${filter}
     ORDER BY id
@@ -258,6 +265,7 @@ interface DueSignalRow {
   readonly tenant: string;
   readonly name: string;
   readonly payload: string;
+  readonly secrets: Secrets | null;
   readonly instanceId: string | null;
   readonly deploymentId: string | null;
   readonly module: string | null;
@@ -289,6 +297,7 @@ export async function dueSignalDeliveries(
     },
     target: targetOf(row),
     lagMs: row.lagMs,
+    ...(row.secrets && { secrets: row.secrets }),
     ...(row.trace && { trace: row.trace }),
   }));
 }

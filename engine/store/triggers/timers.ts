@@ -6,7 +6,7 @@
  * R3 A `held` timer (its instance is failed) is not due until it is released.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningCount, returningOne, returningRows } from '../driver/returning.ts';
+import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { notSetAside, returningDue } from './set-aside.ts';
 
 export interface TimerKey {
@@ -43,6 +43,17 @@ export async function insertTimers(connection: StatementRunner, rows: readonly T
     rows.map((row) => row.partId),
   ]);
 }
+
+/** Uses `timer_pkey`. The timer belongs to no element, and is not held, so it also gives a failed instance a turn. */
+export const WAKE_INSTANCE = {
+  name: 'wake_instance',
+  text: `
+INSERT INTO timer (instance_id, wait_id, element_id, due_at)
+VALUES ($1::uuid, $2::integer, '', now())
+ON CONFLICT DO NOTHING`,
+};
+
+export const wakeInstance = returningNothing<[instanceId: string, waitId: number]>(WAKE_INSTANCE);
 
 /**
  * Finds the rows by `timer_pkey`, and deletes them by `ctid`. With a plain join, a plan that was made for an empty table would

@@ -13,6 +13,7 @@ import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { addEquals, writeFlowsAsBpmn } from './flows/rewrite-flows.ts';
 import { nameScriptLanguages, removeIgnoredSettings, stateDialects } from './rewrite-bpmn.ts';
+import { keepSharingSecrets } from './rewrite-declarations.ts';
 import { rewriteRows } from './rewrite-rows.ts';
 import {
   keepWaitingForResponses,
@@ -31,6 +32,7 @@ const REWRITES: readonly ((stored: StoredPackage) => Promise<void> | void)[] = [
   stateDialects,
   nameScriptLanguages,
   removeIgnoredSettings,
+  keepSharingSecrets,
   removeSearchForSecrets,
   keepWaitingForResponses,
 ];

@@ -7,6 +7,8 @@ import { STORES_FILE } from '../../../definitions/package/data-stores.ts';
 import { PACKAGE_FILE } from '../../../definitions/package/identity.ts';
 import { CHANNELS_FILE } from '../../../definitions/package/layout.ts';
 import type { PackageDraft } from '../../../definitions/package/package.ts';
+import { checkSearchable } from '../../../definitions/package/secrets/check-secrets.ts';
+import { traceSecrets } from '../../../definitions/package/secrets/with-secrets.ts';
 import type { StoredPackage } from './stored-package.ts';
 
 export function removeRefusedEdition(stored: StoredPackage): void {
@@ -26,8 +28,11 @@ export function removeUnreadFiles(stored: StoredPackage): void {
 /** Below edition 4, a value that is computed from a secret could be searchable. Without an index, a search reads the instances. */
 export async function removeSearchForSecrets(stored: StoredPackage): Promise<void> {
   if (stored.edition >= 4) return;
-  const { errors } = await stored.compile();
-  if (!errors.some(({ code }) => code === 'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE')) return;
+  const { draft } = await stored.compile();
+  const traced = draft && traceSecrets(draft);
+  if (draft === null || traced === null) return;
+  if (checkSearchable({ files: stored.files, processes: draft.processes }, traced.derivation).length === 0)
+    return;
   stored.editYaml(PACKAGE_FILE, (document) => document.delete('searchable'));
   stored.hasLostSearch = true;
 }

@@ -1,7 +1,9 @@
 /** Reads a task for the holder of its lock. */
+import type { RequestSecrets } from '../../core/secrets/mark-types.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { withWholeBodies } from '../tasks/bodies.ts';
 import { attemptEnd } from '../tasks/contract-rules.ts';
+import { storedSecrets } from '../tasks/hidden-errors.ts';
 import { HELD, type TaskClaimant } from '../tasks/lock.ts';
 
 export interface HeldTask {
@@ -15,7 +17,7 @@ export interface HeldTask {
   /** The body is empty unless it was asked for. */
   readonly body: Uint8Array;
   readonly generation: number;
-  readonly hasSecrets: boolean;
+  readonly secrets: RequestSecrets | null;
   /** If the channel has no duration of its own, this is null and the operator's default applies. */
   readonly lockDurationMs: number | null;
   readonly lockedAt: Date;
@@ -32,9 +34,10 @@ export const READ_HELD_TASK: Statement = {
   text: `
 SELECT t.tenant, t.module, t.channel, t.deployment_id AS "deploymentId", t.idempotency_key AS "idempotencyKey",
   t.content_type AS "contentType", CASE WHEN $4::boolean THEN t.body ELSE '' END AS body, t.generation,
-  t.instance_id AS "instanceId", t.value_bytes AS "valueBytes", t.policy -> 'hasSecrets' IS NOT NULL AS "hasSecrets",
+  t.instance_id AS "instanceId", t.value_bytes AS "valueBytes", ${storedSecrets('t.policy')} AS secrets,
   (t.policy ->> 'lockDurationMs')::double precision AS "lockDurationMs", t.locked_at AS "lockedAt",
-  t.visible_at AS "lockExpiresAt", LEAST(t.deadline, ${attemptEnd('t.locked_at')}) AS deadline, now() AS "readAt"
+  t.visible_at AS "lockExpiresAt", now() AS "readAt",
+  LEAST(CASE WHEN t.policy -> 'outlastsDeadline' IS NULL THEN t.deadline END, ${attemptEnd('t.locked_at')}) AS deadline
 FROM external_task AS t
 WHERE ${HELD}`,
 };

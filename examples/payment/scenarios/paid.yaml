@@ -1,5 +1,5 @@
 name: a charge that never reached the bank is tried again
-send: { channel: payments, body: { id: A-1, amount: 120 } }
+send: { channel: payments, body: { id: A-1, amount: 120, card: '4242424242424242' } }
 workers:
   charge@1.0.0:
     - { failure: connection refused, outcome: not_started, retry-after: PT5S }

@@ -1,5 +1,5 @@
 name: when the worker dies during the charge, nobody charges again and nothing is shipped
-send: { channel: payments, body: { id: A-1, amount: 120 } }
+send: { channel: payments, body: { id: A-1, amount: 120, card: '4242424242424242' } }
 workers:
   charge@1.0.0:
     - { lost-lock: true }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { createTestEngine } from 'sutra-engine/testing';
 import type { Types } from '../src/generated/types.ts';
-import { createHandlers } from '../src/handlers.ts';
+import { BankUnreachable, createHandlers } from '../src/handlers.ts';
 
 /** This records the charges and mails of one subscription, and sets how the bank answers. */
 interface Customer {
@@ -22,7 +22,7 @@ const engine = await createTestEngine<Types>({
     charge: async ({ subscription }, idempotencyKey): Promise<string | null> => {
       const customer = customers.get(subscription)!;
       customer.attempts += 1;
-      if (customer.bank === 'down') throw new Error('the bank is unavailable');
+      if (customer.bank === 'down') throw new BankUnreachable('the bank is unavailable');
       if (customer.bank === 'declines') return null;
       customer.chargedOn.push(engine.now.toISOString().slice(5, 10));
       return idempotencyKey;
@@ -72,10 +72,11 @@ test('a charge is retried until the bank is back, and a declined card ends the s
 
 test('a cancellation withdraws a charge that waits for its retry', async () => {
   const customer = await subscribe('withdrawn', 900, 'down');
-  await cancel('withdrawn');
+  const { instanceId } = await cancel('withdrawn');
   customer.bank = 'up';
   await engine.advance('P3M');
   assert.deepEqual([customer.attempts, customer.chargedOn, customer.mails], [1, [], ['cancelled']]);
+  assert.equal((await engine.client.getInstance(instanceId!)).status, 'completed');
 });
 
 test('a large plan is charged only once it is approved, and sales is reminded until then', async () => {

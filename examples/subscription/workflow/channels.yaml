@@ -24,7 +24,9 @@ channels:
       errors: [CARD_DECLINED]
       retry: { attempts: 5, delay: PT5M, max-delay: PT1H }
 
+  # A cancellation may withdraw a reminder. Whether that was sent all the same does not matter.
   - name: mail
     transport: pull
     task:
       input: urn:mail
+      effect: harmless

@@ -3,24 +3,12 @@
 import re
 from collections.abc import Iterator
 
-# The classes of requests, httpx and aiohttp are known by their names, because the SDK imports none of them.
-_UNANSWERED = re.compile("Timeout|Connection(Reset|Aborted)|BrokenPipe|Disconnected|IncompleteRead|RemoteProtocol")
-_NOT_CONNECTED = re.compile("Connect(ion)?Timeout|PoolTimeout|ConnectionRefused|NewConnection")
 # asyncio has no classes for these errors. The last two come from aiohttp and asyncpg.
 _WRONG_LOOP = re.compile(
     "Event loop is closed|different (event )?loop|should be used inside a task|another operation is in progress"
 )
 # Causes may form a circle.
 _MAX_CAUSES, _MAX_CHAINS = 8, 100
-
-
-def is_unanswered(error: BaseException) -> bool:
-    """Tells whether a request has timed out or lost its connection, after which the work may be done."""
-    for chain in _chains_of(error):
-        names = [kind.__name__ for each in chain for kind in type(each).__mro__]
-        if not any(map(_NOT_CONNECTED.search, names)) and any(map(_UNANSWERED.search, names)):
-            return True
-    return False
 
 
 def is_of_wrong_loop(error: BaseException) -> bool:

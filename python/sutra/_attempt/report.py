@@ -14,7 +14,7 @@ from .._base.time import Signal, iso
 from .._http.engine import Engine, Json, present
 from ..errors import BpmnError, NonRetryableError, RetryableError, TaskError
 from ..task import Query, QueryHandler, Task, TaskResult
-from .causes import errors_in, is_of_wrong_loop, is_unanswered
+from .causes import errors_in, is_of_wrong_loop
 
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 
@@ -77,7 +77,6 @@ def failure_report(task: Task, failure: TaskError, error: BaseException, sends_s
         errorDetails=details[:200_000] or None,
         completionId=_completion_id(task),
         outcome=failure.outcome,
-        doubt="unanswered" if task.undoable and (is_unanswered(failure) or is_unanswered(error)) else None,
         code=failure.code,
         # Unlike `retries=0`, this blames the task itself, so the failure does not count for the circuit of its service.
         retryable=False if isinstance(failure, NonRetryableError) else None,

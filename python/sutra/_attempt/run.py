@@ -17,7 +17,6 @@ The methods of `Context` are called in the handler's threads. The coroutines run
 import asyncio
 import inspect
 import threading
-from asyncio import CancelledError
 from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from functools import partial
@@ -39,7 +38,6 @@ from ..errors import (
     DrainError,
     LockLostError,
     NonRetryableError,
-    Outcome,
     RetryableError,
     WithdrawnError,
 )
@@ -370,10 +368,7 @@ class Run:
         elif has_seen_stop and report.call == "complete":
             await self._report(await self._after_seen_interruption(report), True)
         elif self._is_interrupted():
-            # A handler that the abort has cut short may have had its effect already.
-            is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
-            fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
-            await self._report(Report(report.call, fields, report.error), True)
+            await self._report(report, True)
         elif report.call == "failure":
             # The handler has stopped because it was told to, which is no failure of the work.
             await self._lose(loss)
@@ -424,7 +419,7 @@ class Run:
             body = await self._encode(report)
         except Exception as error:
             message = f"the {report.call} cannot be written as JSON: {error}"
-            failure = NonRetryableError(message, outcome=self._outcome_without(report))
+            failure = NonRetryableError(message)
             return await self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
         try:
             watch = None if report.call == "failure" else self._watch_result()
@@ -462,16 +457,12 @@ class Run:
         if report.call != "failure":
             kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
             message = f"the engine refused the {report.call}: {refusal}"
-            failure = kind(message, details="", outcome=self._outcome_without(report))
+            failure = kind(message, details="")
             return await self._report(failure_report(self.task, failure, refusal), is_held)
         if amended := amended_failure(report.fields, refusal.attributes):
             return await self._report(Report("failure", amended, report.error), is_held)
         await self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
         return None
-
-    def _outcome_without(self, report: Report) -> Outcome | None:
-        """The work is done even if its result cannot be reported, so compensation must not skip it."""
-        return "unknown" if self.task.undoable and report.call == "complete" else None
 
     def _event_of(self, report: Report, answer: Json) -> Event:
         receipt = answer.get("receipt")

@@ -73,12 +73,23 @@ async def find_instances(
     return await self._json(f"/sutra/instances?{urlencode(query | self._place(tenant, module))}")
 
 
+async def reveal_instance(self: Caller, instance_id: str, reason: str, *, parts_after: int | None = None) -> Json:
+    """Returns the variables and errors with nothing hidden. Needs the role `revealer`, and is audited."""
+    path = f"/sutra/instances/{quote(instance_id, '')}/reveal"
+    return await self._json(path, present(reason=reason, partsAfter=parts_after), needs=["variables"])
+
+
 async def cancel_instance(
-    self: Caller, instance_id: str, *, reason: str | None = None, compensate: bool | None = None
+    self: Caller,
+    instance_id: str,
+    *,
+    reason: str | None = None,
+    abandon: bool | None = None,
+    compensate: bool | None = None,
 ) -> Json:
-    """Ends an instance where it is, or with `compensate` after its undo steps."""
+    """Stops an instance and runs its undo steps. With `abandon` it ends at once; `warnings` names what it leaves."""
     path = f"/sutra/instances/{quote(instance_id, '')}/cancel"
-    body = self._engine.encode(present(reason=reason, compensate=compensate))
+    body = self._engine.encode(present(reason=reason, abandon=abandon, compensate=compensate))
     return self._fields(await self._call(path, body, key_header(None)))
 
 

@@ -3,7 +3,7 @@
  *
  * U1 The entry is committed before the handler runs. A change cannot happen without its entry, even in a crash.
  * U2 An entry cannot be erased, so it holds no payload: only the path, the names of the query's parameters, ids from the answer,
- *    what a route's `auditDetail` selects, and the user for whom a portal has acted.
+ *    what a route's `auditDetail` selects (such as the reason for a reveal), and the user for whom a portal has acted.
  * U3 A refusal is answered whether or not its entry can be written.
  */
 import { EngineError } from '../../../base/engine-error.ts';
@@ -89,6 +89,20 @@ export class AuditLog implements Service {
   /** Adds the user for whom the caller acts to the request's entry. Only the handler can tell who that is. */
   noteUser(call: Call, user: string): void {
     this.#users.set(call, { user });
+  }
+
+  /** Records that the caller is about to see a secret that a user task names. Only the handler can tell that. */
+  async recordTaskSecret(
+    { caller, scope }: Call,
+    task: Owner & { readonly id: string; readonly instanceId: string },
+    secret: string,
+  ): Promise<void> {
+    const target = `/sutra/user-tasks/${task.id}`;
+    const request = { id: newId(), actor: caller.principal, action: 'SECRET_SHOWN', target };
+    const detail = { instanceId: task.instanceId, hiddenBy: secret };
+    const outcome = { place: placeOf(scope, [task]), status: 200, code: null, detail };
+    await openAuditEntry(this.#options.database, request, outcome);
+    this.#loop.wakeIn(SETTLE_MS);
   }
 
   /** Runs the route's handler, and records the request if it belongs in the audit log. */

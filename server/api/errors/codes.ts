@@ -216,13 +216,19 @@ export const serverCodes = {
     meaning:
       'The delivery is not out of attempts (poisoned), so it cannot be discarded or resolved. It can be retried only while it waits after a failed attempt.',
     remedy:
-      'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance.',
+      'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance with `--abandon`.',
   },
   'SUTRA.DELIVERY.NOT_A_CALL': {
     httpStatus: 409,
     retry: 'never',
     meaning: 'The delivery is a send. No step waits for it, so nothing can compute its request again.',
     remedy: 'Nothing was changed. Retry the delivery as it is, or discard it.',
+  },
+  'SUTRA.DELIVERY.CALL_WAITS': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The delivery is the request of a call. Without it, the call would wait with no incident.',
+    remedy: 'Nothing was changed. Retry or resolve the delivery, or move or cancel its instance.',
   },
   'SUTRA.DELIVERY.INPUT_REFUSED': {
     httpStatus: 422,

@@ -31,7 +31,7 @@ export type JsonRow = Readonly<Record<string, unknown>>;
 /** A dotted path below a row. With `when`, it counts only in the objects for which that function holds. */
 export type TextField = string | { readonly path: string; readonly when: (holder: JsonRow) => boolean };
 
-/** The text in an answer that may quote a sensitive value, such as an error message or a business key. */
+/** The texts and payloads in an answer that an earlier release may have stored with a secret, such as an error or a business key. */
 export interface FreeText {
   /** The paths to the response's rows. Each row belongs to one instance. */
   readonly rows: readonly FieldPath[];

@@ -35,6 +35,8 @@ const rows = {
   'instances:write': { roles: ['operator'], audit: 'always' },
   /** Allows repairs, and access to dead letters, buffered messages and data stores. */
   operate: { roles: ['operator'], needsAdminKey: true, audit: 'always', showsPayloads: true },
+  /** Allows reading the variables and errors of an instance that are hidden from all other readers. */
+  reveal: { roles: ['revealer'], needsAdminKey: true, audit: 'always' },
   deploy: { roles: ['deployer'], needsAdminKey: true, audit: 'always' },
   /** Allows managing principals and keys, and reading the audit log. */
   admin: { roles: [], needsAdminKey: true, audit: 'always' },

@@ -11,7 +11,7 @@ function formOf({ model, formId }: RequestStart): Form | null {
 
 /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
 export function checkedFields(start: RequestStart, submitted: Context): Context {
-  return checked({ form: formOf(start), shown: {}, stored: {} }, submitted, {});
+  return checked({ form: formOf(start), stored: {} }, submitted, {});
 }
 
 export function formView(form: Form | null): object | null {

@@ -10,16 +10,20 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import { stepWordsOf } from '../../../definitions/package/diagram/step-words.ts';
 import { listedEndsOf } from '../../../definitions/package/ends.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
-import { formerRequestNames } from '../../../engine/core/hiding/snapshot-values.ts';
-import { readInstanceSecrets, type InstanceSecrets } from '../../../engine/intake/instance-secrets.ts';
+import { UNKNOWN } from '../../../engine/core/secrets/mark.ts';
+import { withheld } from '../../../engine/core/secrets/masking.ts';
+import { marksOf, type ProcessOf } from '../../../engine/core/secrets/snapshot-marks.ts';
+import { deploymentsIn } from '../../../engine/core/state/called-instance.ts';
+import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
+import { processesOf, withParts } from '../../../engine/intake/instance-secrets.ts';
 import {
   maskedFields,
   storedContentOf,
   type RequestContent,
 } from '../../../engine/intake/requests/request-content.ts';
 import type { StartRequestRow } from '../../../engine/store/instances/start-requests.ts';
-import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import type { InstanceRow, InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
 import { formView } from './request-form.ts';
 
@@ -37,16 +41,18 @@ const MAX_SUMMARY_LENGTH = 80;
 export async function readRequestView(
   services: Services,
   request: StartRequestRow,
-  instance: InstanceSummary,
+  instance: InstanceRow,
 ): Promise<RequestView | null> {
   const { id, createdAt } = request;
   const content = storedContentOf(request);
   const { tenant, module, processId, status, endedAt } = instance;
   const model = await services.deployments.model(instance.deploymentId);
   const first = await services.deployments.model(content.deploymentId);
-  const found = await readInstanceSecrets(services, instance.id, null);
+  const found = await wholeInstance(services.database, instance);
   if (found === null) return null;
-  const entered = shownFields(content, found);
+  const snapshot = await withParts(services, found.snapshot);
+  const models = await Promise.all(deploymentsIn(snapshot).map((each) => services.deployments.model(each)));
+  const entered = shownFields(content, snapshot, await processesOf(services, snapshot));
   const form = first?.forms.get(content.formId ?? '') ?? null;
   const listed = {
     id,
@@ -57,7 +63,7 @@ export async function readRequestView(
     name: model?.processes.get(processId)?.name ?? processId,
     summary: summaryOf(form, entered),
     status,
-    steps: endedAt === null ? stepLabels(found) : [],
+    steps: endedAt === null ? stepLabels(snapshot, models) : [],
     ends: endNames(model, instance),
     createdAt,
     endedAt,
@@ -84,16 +90,17 @@ function isShort(value: Value): boolean {
   );
 }
 
-/** A step or a migration may have made a value sensitive since it was entered. Without a model, any field may be. */
-function shownFields(content: RequestContent, { snapshot, models, values }: InstanceSecrets): Context {
-  const names = models.flatMap((model) =>
-    model === null ? Object.keys(content.entered) : declaredSensitiveNames(model.processes.values()),
-  );
-  return maskedFields(content, values, new Set([...names, ...formerRequestNames(snapshot, models)]));
+/** A call or a migration may have made a name sensitive since it was entered. In an instance of an earlier release, any may be. */
+function shownFields(content: RequestContent, snapshot: Snapshot, processOf: ProcessOf): Context {
+  const marks = marksOf(snapshot, processOf);
+  if (marks === null) return content.entered;
+  const process = processOf(snapshot.deploymentId, snapshot.processId);
+  if (process !== null && !marks.isAll) return maskedFields(content, process, [...marks.names]);
+  return Object.fromEntries(Object.keys(content.entered).map((field) => [field, withheld(UNKNOWN)]));
 }
 
 /** Labels the innermost steps at which the instance waits, also those of called processes. Work comes before events. */
-function stepLabels({ snapshot, models }: InstanceSecrets): readonly string[] {
+function stepLabels(snapshot: Snapshot, models: readonly (PackageModel | null)[]): readonly string[] {
   const scopes = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.scopes);
   const tokens = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.tokens);
   const outerIds = new Set(scopes.map(({ ownerTokenId }) => ownerTokenId));

@@ -1,12 +1,21 @@
 /** Declares the ids, tenants and free text of each resource of our own API. Each route's row names one of these. */
-import { FREE_TEXT_DETAILS } from '../../../engine/core/hiding/turn-hiding.ts';
+import { isNamedCode } from '../../../engine/core/secrets/named-codes.ts';
 import type { Concerns } from '../http/concerns.ts';
 
 export { nothing } from '../http/concerns.ts';
 
 const INSTANCE_TEXT = ['businessKey', 'failure.message'];
 const TASK_TEXT = ['lastError', 'progress'];
-const PREVIEW_TEXT = ['preview.failure.message', 'preview.signals.name', 'preview.notes.message'];
+const HISTORY_TEXT = [
+  'message',
+  'errorMessage',
+  'lastError',
+  'reason',
+  'businessKey',
+  'dedupKey',
+  'signal',
+  'payload',
+];
 
 export const instances: Concerns = {
   ids: ['query.deploymentId'],
@@ -22,7 +31,7 @@ export const instance: Concerns = {
   freeText: {
     rows: ['answer'],
     instanceId: 'instanceId',
-    fields: [...PREVIEW_TEXT, 'notes.message', 'effects.message'],
+    fields: ['preview.failure.message'],
   },
 };
 
@@ -44,28 +53,37 @@ export const instanceDetail: Concerns = {
   },
 };
 
+/** Its handler checks the scope, and nothing is hidden from its answer. */
+export const revealedInstance: Concerns = { ids: ['params.id', 'answer.instanceId'] };
+
 export const history: Concerns = {
   ...instance,
   freeText: {
     rows: ['answer'],
     instanceId: 'instanceId',
-    fields: FREE_TEXT_DETAILS.map((field) => `entries.detail.${field}`),
+    fields: HISTORY_TEXT.map((field) => `entries.detail.${field}`),
   },
 };
 
-/** The route's handler hides sensitive values itself, page by page. */
+/** The route's handler withholds old values itself, page by page. */
 export const events: Concerns = { ids: ['params.id', 'answerHeaders.sutra-instance-id'] };
 
 export const attempts: Concerns = {
   ...instance,
-  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['attempts.errorMessage'] },
+  freeText: {
+    rows: ['answer'],
+    instanceId: 'instanceId',
+    fields: [
+      'attempts.errorMessage',
+      { path: 'attempts.code', when: ({ code }) => !isNamedCode(String(code), []) },
+    ],
+  },
 };
 
 /** The concerns of the routes for starts, signals, conditions and decisions. Their bodies are users' data, and are not read. */
 export const starts: Concerns = {
   ids: ['answer.instanceId', 'answer.deploymentId'],
   places: ['query', 'answer.started'],
-  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: [...PREVIEW_TEXT, 'warnings.message'] },
 };
 
 /** A worker needs the values that operators are not shown, so nothing is hidden from its calls. */
@@ -89,7 +107,7 @@ export const tasks: Concerns = {
   freeText: {
     rows: ['answer', 'answer.tasks'],
     instanceId: 'instanceId',
-    fields: [...TASK_TEXT, 'lastErrorDetails', 'reason'],
+    fields: [...TASK_TEXT, 'lastErrorDetails', 'executions.error', 'headers', 'body', 'bodyBase64'],
   },
 };
 
@@ -167,13 +185,7 @@ export const operations: Concerns = {
   tenants: ['answer.filter.tenant'],
   plainParameters: ['state'],
   freeText: {
-    rows: [
-      'answer.items',
-      'answer.check.reasons',
-      'answer.check.warnings',
-      'answer.check.notes',
-      'answer.check.effects',
-    ],
+    rows: ['answer.items'],
     instanceId: 'instanceId',
     fields: [
       'message',

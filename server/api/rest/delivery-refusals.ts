@@ -25,6 +25,11 @@ export async function refuse(services: Services, id: string, isRetry = false): P
   throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
 }
 
+export function callRefusal(id: string): EngineError {
+  const message = `a call waits for delivery ${id}, so it cannot be discarded; run \`sutra delivery retry ${id}\` or \`sutra delivery resolve ${id}\`, or move or cancel its instance`;
+  return new EngineError('SUTRA.DELIVERY.CALL_WAITS', message, { attributes: { deliveryId: id } });
+}
+
 /** With `effect: once`, a plain retry ends a doubt. It must not also mean "try now", because the next attempt may raise one at any time. */
 export function hasteRefusal(id: string): EngineError {
   const message = `delivery ${id} has effect: once and is still being tried; to try it now, use \`sutra delivery retry --failing\` or keepDoubt=true, which send no request in doubt`;

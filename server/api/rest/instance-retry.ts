@@ -2,6 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { hastenDelivery, requeueDelivery } from '../../../engine/store/outbox/repair.ts';
 import { readStuckWork, type StuckWork } from '../../../engine/store/queries/incidents.ts';
+import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { undecidedDelivery } from '../errors/undecided-delivery.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import type { Services } from '../services.ts';
@@ -24,12 +25,10 @@ export const retryRoute = defineRoute({
   operationId: 'retryInstance',
   tag: 'admin',
   summary:
-    'Runs the failed elements of a failed instance again. Of a running instance, it retries the tasks and deliveries that are out of attempts, unless their outcome is unknown.',
+    'Runs the failed elements of a failed instance again. Of a running instance, it retries the tasks and deliveries that are out of attempts, unless that could do their work twice.',
   params: instanceParams,
   query: {
-    keepDoubt: q.flag(
-      'An instance that has failed with `SUTRA.CALL.OUTCOME_UNKNOWN` is refused. Use it for retries of many.',
-    ),
+    keepDoubt: q.flag('It does nothing, because this route never ends a doubt.').meta({ deprecated: true }),
   },
   body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
   answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
@@ -40,19 +39,18 @@ export const retryRoute = defineRoute({
     'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
     'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
     'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
-    'SUTRA.CALL.OUTCOME_UNKNOWN',
   ],
   auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
   handle: (call, services) => {
-    const doubt = call.query.keepDoubt === true && ({ leavesDoubt: true } as const);
-    const command = { kind: 'retry', ...doubt } as const;
-    return answerCommand(services.instances, call, command, call.body).catch(async (error: unknown) => {
-      if (!(error instanceof EngineError) || error.code !== 'SUTRA.CORE.NOT_FAILED') throw error;
-      const counts = await retryStuckWork(services, call.params.id, call.body.dryRun);
-      if (counts === null) throw error;
-      const dry = call.body.dryRun && { isDryRun: true };
-      return jsonAnswer(200, { instanceId: call.params.id, status: 'running', ...dry, ...counts });
-    });
+    return answerCommand(services.instances, call, { kind: 'retry' }, call.body).catch(
+      async (error: unknown) => {
+        if (!(error instanceof EngineError) || error.code !== 'SUTRA.CORE.NOT_FAILED') throw error;
+        const counts = await retryStuckWork(services, call.params.id, call.body.dryRun);
+        if (counts === null) throw error;
+        const dry = call.body.dryRun && { isDryRun: true };
+        return jsonAnswer(200, { instanceId: call.params.id, status: 'running', ...dry, ...counts });
+      },
+    );
   },
 });
 
@@ -79,27 +77,27 @@ function refusalOf(instanceId: string, { kind, subjectId, obstacle }: StuckWork)
     return new EngineError('SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN', message);
   }
   if (kind === 'outcome-unknown') {
-    const message = `an interrupted call may have had its effect; check that, then run \`sutra instance resolve ${instanceId} <call>\``;
+    const message = `a call may have had its effect; \`sutra incident list --instance ${instanceId}\` says what to look up, and how to run \`sutra instance resolve\``;
     return new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
   }
   if (kind === 'delivery-poisoned') return undecidedDelivery(subjectId);
-  const message = `task ${subjectId} may have had its effect; check that, then run \`sutra task retry ${subjectId}\` or \`sutra task resolve ${subjectId}\``;
-  return new EngineError('SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', message);
+  return taskRefusal('IN_DOUBT', subjectId);
 }
 
 /** These refusals mean that another request has retried or ended the task since it was read. */
 const ALREADY_HANDLED = new Set([
   'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
   'SUTRA.EXTERNAL_TASK.NOT_FOUND',
   'SUTRA.EXTERNAL_TASK.WITHDRAWN',
 ]);
 
-async function retry(services: Services, { kind, subjectId, generation }: StuckWork): Promise<void> {
+async function retry(services: Services, { kind, subjectId }: StuckWork): Promise<void> {
   if (kind === 'delivery-poisoned') {
     await retryDelivery(services, subjectId);
     return;
   }
-  await services.tasks.rearm(subjectId, null, generation).catch((error: unknown) => {
+  await services.tasks.rearm(subjectId, null, true).catch((error: unknown) => {
     if (!(error instanceof EngineError && ALREADY_HANDLED.has(error.code))) throw error;
   });
 }

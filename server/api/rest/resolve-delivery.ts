@@ -8,8 +8,8 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { invalidField } from '../../../channels/pull/task-limits.ts';
 import { checkBpmnError } from '../../../channels/pull/task-service.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
-import { withoutSpans } from '../../../engine/core/hiding/hidden-spans.ts';
 import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
+import { withheldText } from '../../../engine/core/secrets/masking.ts';
 import { commandCause } from '../../../engine/intake/command-cause.ts';
 import { resolutionStimulus } from '../../../engine/intake/delivery-resolution.ts';
 import { RESOLVE_DELIVERY } from '../../../engine/store/instances/history-search.ts';
@@ -54,15 +54,16 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
     const isWaiting = row?.state === 'open';
     if (row === null || (isWaiting && heldSince === undefined)) return refuse(services, id);
     const { tenant, module, channel, transport, instanceId, idempotencyKey: dedupKey } = withPublicKey(row);
-    const find = await secrets.finderForDelivery(id);
-    const reason = body.reason && withoutSpans(body.reason, find(body.reason));
+    // A person who resolves a delivery may quote its request, as its service would have.
+    const cause = await secrets.hiddenBy(row);
+    const reason = body.reason && (cause === null ? body.reason : withheldText(cause, 'reason'));
     if (row.expectsAnswer) {
       const outcome = outcomeOf(body);
       if (outcome.kind === 'bpmnError') checkBpmnError(outcome);
       const model = await deployments.modelToRun(row.deploymentId);
       if (model === null) throw new InvariantError(`the deployment of delivery ${id} has no model`);
       const budget = new TurnBudget(databaseNowMs(), settings.feel);
-      const answer = await resolutionStimulus(row, outcome, model, budget, find).catch(refuseResult);
+      const answer = await resolutionStimulus(row, outcome, model, budget).catch(refuseResult);
       const stimulus = isWaiting ? answer : { ...answer, isResolution: true as const };
       // With the key in the inbox, a response that still comes is a duplicate. A success after an error is none, and must be noted.
       const own = instances.by(caller.principal);

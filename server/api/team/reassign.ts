@@ -72,6 +72,6 @@ async function move(tasks: UserTasks, task: UserTaskRow, { from, to }: Reassignm
 
 async function hasOtherCandidates(tasks: UserTasks, task: UserTaskRow, from: string): Promise<boolean> {
   if (task.candidateGroups.length > 0) return true;
-  const { excludedUsers = [] } = await tasks.read(task);
+  const { excludedUsers } = await tasks.read(task);
   return task.candidateUsers.some((name) => name !== from && !isExcluded({ excludedUsers }, name));
 }

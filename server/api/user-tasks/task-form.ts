@@ -1,11 +1,11 @@
 /** Finds the form that a user task names, in its own package or among the forms that were uploaded alone. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import {
+  findForm,
   SHARED_FORMS_MODULE,
   type Form,
   type UserTaskDetails,
 } from '../../../definitions/model/user-task.ts';
-import { findForm } from '../../../definitions/notations/forms/read-forms.ts';
 import { findActiveVersions } from '../../../engine/store/camunda/versions.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { Services } from '../services.ts';

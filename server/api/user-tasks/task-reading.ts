@@ -2,12 +2,10 @@
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
-import { changesSecretIn } from '../../../definitions/package/sensitive-names.ts';
 import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
-import type { FormData } from '../../../engine/codec/form-components.ts';
-import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
-import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
-import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
+import type { InstanceMarks } from '../../../engine/core/secrets/instance-marks.ts';
+import { WITHHELD_TEXT } from '../../../engine/core/secrets/masking.ts';
+import { marksOf } from '../../../engine/core/secrets/snapshot-marks.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { processesOf } from '../../../engine/intake/instance-secrets.ts';
@@ -15,21 +13,22 @@ import { listInstanceParts, readInstance } from '../../../engine/store/queries/i
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
-import { snapshotView, type SnapshotView } from '../views/instance-view.ts';
+import { scopesIn } from '../views/instance-scopes.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
-import { readSensitiveData } from '../views/sensitive-data.ts';
 import { findTaskForm, inlineFormOf } from './task-form.ts';
+import { sightsOf, type TaskSights } from './task-secrets.ts';
 
-export interface TaskReading extends FormData {
-  /** The key of the whole instance, before any masking. */
+export interface TaskReading extends TaskSights {
+  /** The key of the whole instance, as its readers get it. */
   readonly businessKey: string | null;
-  readonly description: string | null;
-  readonly excludedUsers: readonly string[] | undefined;
-  /** The names of the variables that the task has and does not show. */
-  readonly hiddenVariables: readonly string[];
+  /** The real values of the variables that the task sees. */
+  readonly stored: Context;
+  readonly marks: InstanceMarks | null;
+  /** The real names, which only decide who may do the task. */
+  readonly excludedUsers: readonly string[];
   readonly form: Form | null;
   readonly place: TaskPlace;
-  /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
+  /** The loop's counter and counts, which Camunda 7 clients get in addition to the variables. */
   readonly loopVariables: Context;
   /** The scopes whose variables the task sees, the innermost first. */
   readonly scopes: readonly Scope[];
@@ -42,14 +41,11 @@ export async function readTask(
   { database, deployments }: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
 ): Promise<TaskReading | null> {
-  const { instanceId, tokenId, partId, deploymentId, processId, elementId } = task;
-  const row = await readInstance(database, instanceId);
-  const whole = row === null ? null : await wholeInstance(database, row);
-  if (whole === null) return null;
-  const partRows = partId === null ? [] : await listInstanceParts(database, instanceId, partId - 1, 1);
-  const parts = partRows.map(({ data }) => decodePart(data, whole.snapshot));
-  const snapshot = { ...whole.snapshot, parts };
-  const all = [snapshot, ...parts];
+  const { tokenId, deploymentId, processId, elementId } = task;
+  const found = await readTaskInstance(database, task);
+  if (found === null) return null;
+  const { snapshot, businessKey } = found;
+  const all = [snapshot, ...(snapshot.parts ?? [])];
   const wait = all
     .flatMap(({ waits }) => waits)
     .find((each) => each.kind === 'user-task' && each.tokenId === tokenId);
@@ -64,10 +60,8 @@ export async function readTask(
   if (!model || !process || node?.kind !== 'userTask')
     throw new Error(`the model of the user task ${elementId} cannot be read`);
   const processOf = await processesOf({ database, deployments }, snapshot);
-  const view = snapshotView(snapshot, processOf);
-  const shownIn = variablesByScope(view);
+  const marks = marksOf(snapshot, processOf);
   const scopes = new Map(all.flatMap(scopesIn).map((scope) => [scope.id, scope]));
-  let shown: Context = {};
   let stored: Context = {};
   const around = [];
   // The scopes are read from the inside out. A called process does not see its caller's variables.
@@ -76,68 +70,57 @@ export async function readTask(
     scope !== undefined;
     scope = scope.kind === 'called' ? undefined : scopes.get(scope.parentId ?? -1)
   ) {
-    shown = { ...shownIn.get(scope.id), ...shown };
     stored = { ...scope.variables, ...stored };
     around.push(scope);
   }
-  const { description, excludedUsers } = wait.task ?? {};
-  const values = sensitiveValuesOf(snapshot, processOf);
+  const form =
+    inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null;
+  const facts = wait.task ?? {};
+  const variables = withSentTimes(process.rules, stored);
   return {
-    businessKey: whole.summary.businessKey,
+    ...sightsOf({ process, node, facts, form, variables }, marks, snapshot, processOf),
+    businessKey: shownKey(businessKey, marks),
     place: { model, process, node },
-    description: shownDescription({ process, node }, description, values),
-    excludedUsers: excludedUsers?.map((user) => values.hide(user)),
-    form:
-      inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
-    shown: withSentTimes(process.rules, shown),
+    excludedUsers: facts.excludedUsers ?? [],
+    form,
     stored,
-    hiddenVariables: hiddenNamesOf(stored, shown, view),
+    marks,
     scopes: around,
     snapshot,
     loopVariables: loopVariablesOf(process, around, tokens),
   };
 }
 
-function shownDescription(
-  { process, node }: Pick<TaskPlace, 'process' | 'node'>,
-  computed: string | undefined,
-  values: SensitiveValues,
-): string | null {
-  if (computed === undefined) return node.details?.description ?? null;
-  return changesSecretIn(process, node, 'description') ? WITHHELD_TEXT : values.redact(computed);
+export interface MarkedInstance {
+  readonly businessKey: string | null;
+  readonly marks: InstanceMarks | null;
 }
 
-/** The view lists a variable without its name if that is a secret itself. */
-function hiddenNamesOf(stored: Context, shown: Context, view: SnapshotView): readonly string[] {
-  const scopes = [view, ...view.scopes];
-  const named = new Set(scopes.flatMap(({ hiddenVariables }) => hiddenVariables));
-  return Object.keys(stored)
-    .filter((name) => !Object.hasOwn(shown, name))
-    .map((name) => (named.has(name) || !named.has(WITHHELD_TEXT) ? name : WITHHELD_TEXT));
-}
-
-function variablesByScope(view: SnapshotView): ReadonlyMap<number, Context | null> {
-  return new Map([[0, view.variables], ...view.scopes.map(({ id, variables }) => [id, variables] as const)]);
-}
-
-/**
- * Masks sensitive values in a task's computed title. A fixed title needs no query. The core stores no title that cuts a secret, but
- * the task may be older than that rule, or than the version that has made its variable sensitive.
- */
-export async function withSafeName(
+/** Reads what decides how the summary of a completed task is shown. Returns null if the instance has been deleted. */
+export async function readMarkedInstance(
   services: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
-  mayHaveSecrets?: () => Promise<boolean>,
-): Promise<UserTaskRow> {
-  const { name, instanceId, deploymentId, processId, elementId } = task;
-  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
-  const node = process?.nodes.get(elementId);
-  if (name === null || name === node?.name) return task;
-  if (process && node && changesSecretIn(process, node, 'title')) return { ...task, name: WITHHELD_TEXT };
-  return {
-    ...task,
-    name: (await readSensitiveData(services, instanceId, deploymentId, task.partId, mayHaveSecrets)).text(
-      name,
-    ),
-  };
+): Promise<MarkedInstance | null> {
+  const found = await readTaskInstance(services.database, task);
+  if (found === null) return null;
+  const { snapshot, businessKey } = found;
+  const marks = marksOf(snapshot, await processesOf(services, snapshot));
+  return { businessKey: shownKey(businessKey, marks), marks };
+}
+
+/** An earlier release has not noted whether the key came from a secret. */
+function shownKey(businessKey: string | null, marks: InstanceMarks | null): string | null {
+  return businessKey !== null && marks?.isAll === true ? WITHHELD_TEXT : businessKey;
+}
+
+async function readTaskInstance(
+  database: Services['database'],
+  { instanceId, partId }: UserTaskRow,
+): Promise<Pick<TaskReading, 'snapshot' | 'businessKey'> | null> {
+  const row = await readInstance(database, instanceId);
+  const whole = row === null ? null : await wholeInstance(database, row);
+  if (whole === null) return null;
+  const partRows = partId === null ? [] : await listInstanceParts(database, instanceId, partId - 1, 1);
+  const parts = partRows.map(({ data }) => decodePart(data, whole.snapshot));
+  return { snapshot: { ...whole.snapshot, parts }, businessKey: whole.summary.businessKey };
 }

@@ -1,27 +1,23 @@
 /**
  * Says which case a user task belongs to, so that the rows of an inbox differ. It shows nothing that the caller could not read elsewhere.
- * A completed task keeps the summary that its clerk saw, with their answer.
+ * A completed task keeps the summary that its clerk saw, with their answer. Both hold only what is unmarked.
  */
 import { answersIn } from '../../../base/operate/form-fields.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
-import { searchableText, SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
-import { secretSourcesOf } from '../../../engine/deployments/secret-sources.ts';
+import { causeAt } from '../../../engine/core/secrets/expression-marks.ts';
+import { REDACTED } from '../../../engine/core/secrets/mark.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
-import { readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
-import { hasParts } from '../../../engine/turns/instance-parts.ts';
 import type { Services } from '../services.ts';
-import { readSensitiveData, sensitiveDataIn, type SensitiveData } from '../views/sensitive-data.ts';
 import { hasValue, type ValueQuery } from '../views/value-search.ts';
-import { readTask, type TaskReading } from './task-reading.ts';
+import { readMarkedInstance, readTask, type TaskReading } from './task-reading.ts';
 
 const MAX_FACTS = 3;
 const MAX_FACT_LENGTH = 60;
 const MAX_ANSWERS = 6;
-/** A longer text is left out and not cut, because half of a secret may no longer look like one. */
 const MAX_ANSWER_LENGTH = 500;
 /** A fact is a variable, or a property at most this far below one. */
 const MAX_DEPTH = 2;
@@ -47,7 +43,7 @@ export async function readSummary(
   isCompleter: boolean,
 ): Promise<TaskSummary> {
   const reading = (task.outcome ?? 'open') === 'open' ? await readTask(services, task) : null;
-  if (reading !== null) return summaryOf(services, task, reading, readsInstance);
+  if (reading !== null) return summaryOf(reading, readsInstance);
   if (!readsInstance && !isCompleter) return { businessKey: null, facts: [] };
   const { businessKey, facts, answer } = await keptSummaryOf(services, task, readsInstance);
   return { businessKey, facts: facts.map(named), ...(answer && { answer: answer.map(named) }) };
@@ -76,79 +72,49 @@ async function keptSummaryOf(
   const row = await readKeptSummary(database, task.instanceId, task.tokenId);
   const parsed = parseExactJsonText(row?.summary ?? 'null');
   const kept = ('value' in parsed ? parsed.value : null) as TaskSummary<PlacedFact> | null;
-  const key = (readsInstance ? await readInstance(database, task.instanceId) : kept)?.businessKey ?? null;
-  const sensitive = await sensitiveDataOf(services, task);
+  const found = await readMarkedInstance(services, task);
+  const process = (await services.deployments.model(task.deploymentId))?.processes.get(task.processId);
+  if (found === null || process === undefined) return { businessKey: null, facts: [] };
+  const { businessKey, marks } = found;
+  const isShown = ({ path }: PlacedFact): boolean => !marks || causeAt(marks, process, path, {}) === null;
+  // A key that has been hidden since is shown as the instance's readers get it.
+  const isKeyShown = readsInstance || typeof kept?.businessKey === 'string';
   return {
-    businessKey: key && sensitive.text(key),
-    facts: withoutHidden(kept?.facts ?? [], sensitive),
-    ...(kept?.answer && { answer: withoutHidden(kept.answer, sensitive) }),
+    businessKey: isKeyShown ? businessKey : null,
+    facts: (kept?.facts ?? []).filter(isShown),
+    ...(kept?.answer && { answer: kept.answer.filter(isShown) }),
   };
 }
 
-export async function summaryOf(
-  services: Reader,
-  task: UserTaskRow,
-  reading: TaskReading,
-  readsInstance: boolean,
-): Promise<TaskSummary> {
+export function summaryOf(reading: TaskReading, readsInstance: boolean): TaskSummary {
   const { businessKey, facts } = caseOf(reading);
-  const key = readsInstance ? reading.businessKey : null;
-  // The reading holds the instance's variables, so it should not wait for a query.
-  const sensitive = (): Promise<SensitiveData> =>
-    hasParts(reading.snapshot)
-      ? sensitiveDataOf(services, task)
-      : sensitiveDataIn(services, reading.snapshot);
-  return {
-    businessKey: businessKey ?? (key && (await sensitive()).text(key)),
-    facts: facts.map(named),
-  };
+  return { businessKey: readsInstance ? reading.businessKey : businessKey, facts: facts.map(named) };
 }
 
-export async function summaryToKeep(
-  services: Reader,
-  task: UserTaskRow,
-  reading: TaskReading,
-  submitted: Context,
-): Promise<Context> {
-  const { node, process } = reading.place;
+/** The answer to a form that showed a secret may repeat it, so it is not kept. */
+export function summaryToKeep(reading: TaskReading, submitted: Context): Context {
+  const { form, marks, secret, place } = reading;
+  const { node, process } = place;
   const declarations = [process, ...process.nodes.values()].flatMap((scope) =>
     'variables' in scope ? [...scope.variables.values()] : [],
   );
-  const sensitive = await sensitiveDataOf(services, task);
-  // One field may quote the secret of another, which the instance does not hold yet.
-  const answer = answersIn(reading.form?.schema ?? {}, sensitive.payload(submitted, []))
+  const answer = answersIn(form?.schema ?? {}, secret === null ? submitted : {})
     .map(({ path, value, label, choice }): PlacedFact => ({
       path: [node.details?.output ?? [], path.split('.')].flat(),
       value: value as Value,
       ...(label !== undefined && { label }),
       ...(choice !== undefined && { choice }),
     }))
-    .filter(({ path }) => !declarations.some(({ name, isTransient }) => isTransient && name === path[0]));
-  const isKept = await apartFromSources(services, reading, submitted);
+    .filter(({ value }) => typeof value === 'boolean' || isShort(value, MAX_ANSWER_LENGTH))
+    .filter(({ path }) => !declarations.some(({ name, isTransient }) => isTransient && name === path[0]))
+    .filter(({ path }) => marks === null || causeAt(marks, process, path, {}) === null);
   const { businessKey, facts } = caseOf(reading);
-  return {
-    businessKey,
-    facts: facts.filter(isKept),
-    answer: withoutHidden(answer.filter(isKept), sensitive).slice(0, MAX_ANSWERS),
-  };
-}
-
-/** Returns a test that a fact neither is nor quotes a value which a step may copy into a sensitive variable. */
-async function apartFromSources(
-  { deployments }: Reader,
-  { place, snapshot, stored }: TaskReading,
-  submitted: Context,
-): Promise<(fact: PlacedFact) => boolean> {
-  const root = await deployments.model(snapshot.deploymentId);
-  const sources = secretSourcesOf(deployments.live(), root === null ? [place.model] : [place.model, root]);
-  const values = new SensitiveValues({ findsShort: true });
-  values.collect([stored, submitted], sources);
-  return ({ path, value }) =>
-    !path.some((name) => sources.has(name)) && values.quotedIn(searchableText(value)).length === 0;
+  return { businessKey, facts, answer: answer.slice(0, MAX_ANSWERS) };
 }
 
 /** A task in a called process may be there to hide its caller's data. So a clerk gets the key only if the task shows that value. */
-function caseOf({ businessKey: key, shown, scopes, place }: TaskReading): TaskSummary<PlacedFact> {
+function caseOf({ businessKey: key, ofReader, scopes, place }: TaskReading): TaskSummary<PlacedFact> {
+  const { shown } = ofReader;
   const businessKey = key !== null && hasValue(shown, { variable: null, value: key }) ? key : null;
   // The innermost variables come first, because a loop's item tells its tasks apart.
   const names = new Set(scopes.flatMap(({ variables }) => Object.keys(variables)));
@@ -164,16 +130,6 @@ function caseOf({ businessKey: key, shown, scopes, place }: TaskReading): TaskSu
   return { businessKey, facts };
 }
 
-function sensitiveDataOf(services: Reader, task: UserTaskRow): Promise<SensitiveData> {
-  return readSensitiveData(services, task.instanceId, task.deploymentId, task.partId);
-}
-
-function withoutHidden(facts: readonly PlacedFact[], sensitive: SensitiveData): readonly PlacedFact[] {
-  return facts
-    .map((fact) => ({ ...fact, value: sensitive.payload(fact.value, fact.path) }))
-    .filter(({ value }) => typeof value === 'boolean' || isShort(value, MAX_ANSWER_LENGTH));
-}
-
 function named({ path, ...fact }: PlacedFact): Fact {
   return { name: path.at(-1) ?? '', ...fact };
 }
@@ -181,7 +137,7 @@ function named({ path, ...fact }: PlacedFact): Fact {
 /** The placeholder of a hidden value says nothing about the case. */
 function isShort(value: Value, maxLength: number): boolean {
   if (typeof value !== 'string') return isFeelNumber(value);
-  return value !== '' && value.length <= maxLength && !value.includes('[withheld]');
+  return value !== '' && value.length <= maxLength && value !== REDACTED;
 }
 
 /** Yields the numbers and short strings of a value. */

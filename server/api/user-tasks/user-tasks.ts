@@ -6,9 +6,11 @@
  * U2 With `instances:write` a caller may assign any task and act on tasks of others. Without it, a caller acts under their
  *    own name, on tasks that nobody else holds. The core checks the holder under the instance's lock.
  * U3 While authentication is off every caller has all grants, and may say who they are.
+ * U4 Only a caller who could complete a task now sees its secrets (task-secrets.ts), and the audit log records that first.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { exclusionOf } from '../../../definitions/model/user-task.ts';
 import type { RowOrigins } from '../../../engine/codec/form-rows.ts';
 import type {
   UserTaskCommand,
@@ -43,10 +45,11 @@ import {
 } from '../views/value-search.ts';
 import { completerOf, refuseUnrecordedUser, withPeople } from './acting.ts';
 import { readPersonalPage } from './personal-page.ts';
-import { checked, isOfOtherEngine } from './submission.ts';
-import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
+import { answerTo, isOfOtherEngine, readUncheckedTask } from './submission.ts';
+import { readTask, type TaskReading } from './task-reading.ts';
+import type { TaskSight } from './task-secrets.ts';
 import { keptSummaryHas, readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
-import { readTitledPage, shownWith, type TitledList } from './titles.ts';
+import { readTitledPage, shownWith, withSafeName, type TitledList } from './titles.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity'>;
 
@@ -65,6 +68,7 @@ export interface Completion {
 /** A list is counted up to this many tasks, which cost the database a few milliseconds. */
 export const MAX_COUNTED = 1_000;
 
+const NOT_OFFERED = 'the task is neither assigned nor offered to you';
 const GONE = ['SUTRA.CORE.WAIT_GONE', 'SUTRA.INSTANCE.NOT_FOUND'];
 
 export class UserTasks {
@@ -133,11 +137,11 @@ export class UserTasks {
     return { count: rows.length, isCountCut: nextCursor !== null };
   }
 
-  summary(task: UserTaskRow, reading?: TaskReading): Promise<TaskSummary> {
+  async summary(task: UserTaskRow, reading?: TaskReading): Promise<TaskSummary> {
     const readsInstance = this.#holds('read', task);
     return reading === undefined
       ? readSummary(this.#services, task, readsInstance, this.#isCompleter(task))
-      : summaryOf(this.#services, task, reading, readsInstance);
+      : summaryOf(reading, readsInstance);
   }
 
   /** @throws EngineError SUTRA.USER_TASK.NOT_FOUND, as do all methods below */
@@ -150,6 +154,15 @@ export class UserTasks {
 
   async read(task: UserTaskRow): Promise<TaskReading> {
     return (await readTask(this.#services, task)) ?? this.#gone(task);
+  }
+
+  /** Returns what the caller sees of the task (U4). */
+  async open(task: UserTaskRow, known?: TaskReading): Promise<TaskSight> {
+    const reading = known ?? (await this.read(task));
+    const { secret, ofReader, ofCompleter } = reading;
+    if (secret === null || (await this.#obstacleTo(task, reading)) !== null) return ofReader;
+    await this.#services.identity.audit.recordTaskSecret(this.#call, task, secret);
+    return ofCompleter;
   }
 
   /** @throws EngineError SUTRA.USER_TASK.ALREADY_ASSIGNED */
@@ -204,19 +217,41 @@ export class UserTasks {
     this.#noteNamed(person);
     const isUnchecked =
       isFormOptional && this.#holds('instances:write', task) && (await isOfOtherEngine(this.#services, task));
-    const reading = isUnchecked ? null : await this.read(task);
-    if (principal !== null && reading !== null) refuseUnrecordedUser(principal, person, reading.place);
-    const written = reading === null ? variables : checked(reading, variables, rows);
-    const summary = reading && (await summaryToKeep(this.#services, task, reading, variables));
+    const reading = await (isUnchecked ? readUncheckedTask(this.#services, task) : this.read(task));
+    if (reading !== null && !isUnchecked) {
+      if (principal !== null) refuseUnrecordedUser(principal, person, reading.place);
+      // The errors of a form may tell its secrets, so this refusal cannot wait for the core.
+      const obstacle = reading.secret === null ? null : await this.#obstacleTo(task, reading);
+      if (obstacle !== null) throw obstacle;
+    }
+    const answer = answerTo(reading, variables, isUnchecked ? null : rows);
+    const summary = reading === null || isUnchecked ? null : summaryToKeep(reading, variables);
     return this.#send(task, {
       kind: 'completeUserTask',
       ...addressOf(task),
-      variables: written,
+      ...answer,
       ...(notes && { notes }),
       ...(summary && { summary }),
       ...this.#actor(task, person),
       ...(principal && completerOf(principal, isPortal ? person : principal.name)),
     });
+  }
+
+  /** Returns the reason why the caller could not complete the task now, or null. */
+  async #obstacleTo(task: UserTaskRow, { excludedUsers }: TaskReading): Promise<EngineError | null> {
+    const { principal } = this.#caller;
+    if (!this.#holds('instances:write', task)) {
+      if (!this.#isOwn(task)) return forbidden(NOT_OFFERED);
+      if (task.assignee !== null && task.assignee !== principal?.name) {
+        const message = `the task is assigned to ${JSON.stringify(task.assignee)}`;
+        return new EngineError('SUTRA.USER_TASK.ALREADY_ASSIGNED', message);
+      }
+    }
+    if (principal === null || excludedUsers.length === 0) return null;
+    const person = await this.#services.identity.people.namesOf(this.#caller, task.tenant, principal.name);
+    if (exclusionOf(excludedUsers, person) === null) return null;
+    const message = `${JSON.stringify(principal.name)} is excluded from the task ${task.elementId}, so somebody else must do it`;
+    return new EngineError('SUTRA.USER_TASK.USER_EXCLUDED', message);
   }
 
   /** Adds the user whom a portal names to the audit log. */
@@ -229,7 +264,7 @@ export class UserTasks {
   /** A completed task shows only its summary, and that only to its completer. */
   async #showsValue(task: UserTaskRow, query: ValueQuery): Promise<boolean> {
     if ((task.outcome ?? 'open') === 'open')
-      return hasValue((await readTask(this.#services, task))?.shown ?? null, query);
+      return hasValue((await readTask(this.#services, task))?.ofReader.shown ?? null, query);
     return this.#isCompleter(task) && keptSummaryHas(this.#services, task, query);
   }
 
@@ -268,7 +303,7 @@ export class UserTasks {
   async #findToChange(id: string, named: string | null): Promise<UserTaskRow> {
     const task = await this.find(id);
     if (this.#holds('instances:write', task)) return task;
-    if (!this.#isOwn(task)) throw forbidden('the task is neither assigned nor offered to you');
+    if (!this.#isOwn(task)) throw forbidden(NOT_OFFERED);
     if (named !== null && named !== this.#caller.principal?.name)
       throw forbidden('only an operator can act for another user');
     return task;

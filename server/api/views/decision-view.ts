@@ -33,7 +33,7 @@ export function decisionView(
   { at, turn, elementId, detail }: TimelineEntry,
   model: PackageModel | null,
 ): object {
-  const { payload, ...facts } = detail;
+  const { payload = {}, ...facts } = detail;
   const { inputs = [], steps, value = null } = payload as DecisionRecord;
   const logics = model?.decisions.models.map(({ source }) => logicsOf(source)) ?? [];
   const logicOf = (key: string): NamedLogic | undefined => logics.find((each) => each.has(key))?.get(key);

@@ -1,39 +1,37 @@
 /**
  * The operator's view of an instance.
  *
- * S1 A variable that the model declares sensitive is named but never shown. This holds in the process, in its
- *    sub-processes, and for variables of the same name in the processes that it calls.
- * S2 Without the model the sensitive variables are unknown, so none is shown. For a called process this needs its own
- *    model and those of all its callers.
- * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
- * S4 A variable whose name shows such a value is hidden without its name.
+ * S1 A hidden variable is named with its cause, but never shown. A hidden part of a larger value is replaced.
+ * S2 Without its model, no variable of a scope is shown. A called process needs its own model and those of all its callers.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { repeatedInputs, repeatedSize } from '../../../engine/core/data/instance-size.ts';
-import { isSecretName } from '../../../engine/core/hiding/computed/data-keys.ts';
-import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
-import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
-import type { ScopeData } from '../../../engine/core/hiding/ordinary-data.ts';
-import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
-import {
-  scopesIn,
-  scopesOf,
-  SensitiveNames,
-  sensitiveNames,
-  secretKeysOf,
-  sensitiveValuesOf,
-  type ProcessOf,
-} from '../../../engine/core/hiding/snapshot-values.ts';
 import { publicKeyOf, withPublicKey } from '../../../engine/core/keys/public-key.ts';
-import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
-import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
-import type { UndoableCall } from '../../../engine/ports/transport.ts';
+import { shownName } from '../../../engine/core/secrets/event-names.ts';
+import type { InstanceMarks } from '../../../engine/core/secrets/instance-marks.ts';
+import { WITHHELD_TEXT } from '../../../engine/core/secrets/masking.ts';
+import { marksOf, type ProcessOf } from '../../../engine/core/secrets/snapshot-marks.ts';
+import { isUndoScope } from '../../../engine/core/state/interrupted-call-book.ts';
+import {
+  hasIncident,
+  isUnsettled,
+  type InterruptedCall,
+} from '../../../engine/core/state/interrupted-call.ts';
+import type {
+  AliasValue,
+  Scope,
+  Snapshot,
+  Token,
+  Wait,
+  WaitOf,
+} from '../../../engine/core/state/snapshot.ts';
+import type { CallWithIncident } from '../../../engine/store/instances/call-incidents.ts';
 import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import { processesOfScopes, scopesIn, scopesOf } from './instance-scopes.ts';
 
 export function summaryView(
   row: InstanceSummary,
@@ -58,10 +56,18 @@ export function summaryView(
   return { ...rest, elementIds, failure, incident, ...Object.fromEntries(links) };
 }
 
-export interface SnapshotView {
-  /** The process's own variables, or null if they are withheld. */
+interface VariablesView {
+  /** The variables are null if they are withheld (S2). */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
+  /** Maps each hidden variable to its cause. It is absent if the instance has no marks. */
+  readonly hiddenBy?: Readonly<Record<string, string>>;
+  /** There may be further variables, whose names came from this secret. */
+  readonly unlistedBy?: string;
+}
+
+/** Its variables are the process's own. */
+export interface SnapshotView extends VariablesView {
   readonly areVariablesWithheld: boolean;
   readonly tokens: readonly Record<string, unknown>[];
   readonly scopes: readonly ScopeView[];
@@ -69,38 +75,45 @@ export interface SnapshotView {
   readonly interruptedCalls?: readonly Record<string, unknown>[];
 }
 
-/**
- * Builds the view of a snapshot and its loaded parts. With `copies: 'kept'`, copies of sensitive values stay unmasked (S3).
- * @param omitted the variables that are only named, by the id of their scope
- */
+interface ViewOptions {
+  /** The view has the real variables. It still says which variables readers do not get. */
+  readonly reveals?: boolean;
+  /** The variables that are only named, by the id of their scope. */
+  readonly omitted?: ReadonlyMap<number, readonly string[]>;
+}
+
+/** Builds the view of a snapshot and its loaded parts. */
 export function snapshotView(
   snapshot: Snapshot,
   processOf: ProcessOf,
-  copies: 'masked' | 'kept' = 'masked',
-  omitted?: ReadonlyMap<number, readonly string[]>,
+  { reveals = false, omitted }: ViewOptions = {},
 ): SnapshotView {
   const parts = snapshot.parts ?? [];
-  const sensitive = new SensitiveNames(snapshot, scopesOf(snapshot), processOf);
-  const values = copies === 'masked' ? sensitiveValuesOf(snapshot, processOf) : null;
-  const secretKeys = secretKeysOf(snapshot, processOf);
+  const marks = marksOf(snapshot, processOf);
+  const processAt = processesOfScopes(snapshot, processOf);
+  const variablesAt = (scope: Scope): VariablesView => {
+    const view = variablesView(scope.variables, processAt(scope), marks);
+    return reveals ? { ...view, variables: scope.variables } : view;
+  };
   const viewOf = (partId: number | null) => (scope: Scope) =>
-    scopeView(scope, partId, sensitive.dataOf(scope), values, omitted?.get(scope.id));
-  const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
+    scopeView(scope, partId, variablesAt(scope), omitted?.get(scope.id));
+  const callsOf = heldForIn(snapshot);
+  const root = snapshot.scopes.find((scope) => scope.parentId === null);
+  const own = root === undefined ? WITHHELD_VARIABLES : variablesAt(root);
   const inner = scopesIn(snapshot)
     .filter((scope) => scope.parentId !== null)
     .map(viewOf(null));
   return {
-    variables: root?.variables ?? null,
-    hiddenVariables: root?.hiddenVariables ?? [],
-    areVariablesWithheld: root === undefined || root.variables === null,
+    ...own,
+    areVariablesWithheld: own.variables === null,
     tokens: [
       ...snapshot.tokens.map((token) => tokenView(token, null)),
       ...parts.flatMap(({ id, tokens }) => tokens.map((token) => tokenView(token, id))),
     ],
     scopes: [...inner, ...parts.flatMap((part) => scopesIn(part).map(viewOf(part.id)))],
     waits: [
-      ...snapshot.waits.map((wait) => waitView(wait, null, secretKeys)),
-      ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id, secretKeys))),
+      ...snapshot.waits.map((wait) => waitView(wait, null, callsOf)),
+      ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id, callsOf))),
     ],
     ...(snapshot.interruptedCalls && {
       interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
@@ -121,11 +134,11 @@ export function inputsToOmit(snapshot: Snapshot): ReadonlyMap<number, readonly s
 }
 
 /** Adds the interrupted calls that have left the snapshot and still have an incident. */
-export function withCallIncidents(view: SnapshotView, incidents: readonly UndoableCall[]): SnapshotView {
+export function withCallIncidents(view: SnapshotView, incidents: readonly CallWithIncident[]): SnapshotView {
   const known = view.interruptedCalls ?? [];
   const knownKeys = new Set(known.map((call) => call['idempotencyKey']));
   const past = incidents
-    .filter(({ idempotencyKey }) => !knownKeys.has(idempotencyKey))
+    .filter(({ idempotencyKey, isWaiting }) => !isWaiting && !knownKeys.has(idempotencyKey))
     .map(({ number, elementId, channel, idempotencyKey }) => ({
       number,
       state: 'incident',
@@ -136,46 +149,6 @@ export function withCallIncidents(view: SnapshotView, incidents: readonly Undoab
       isPastUndoing: true,
     }));
   return past.length === 0 ? view : { ...view, interruptedCalls: [...known, ...past] };
-}
-
-/** Returns a filter that drops variables that contain a sensitive value (S3), for APIs whose typed values cannot be masked. */
-export function copyFilter(
-  snapshot: Snapshot,
-  processOf: ProcessOf,
-): (variables: Context, scopeId: number) => Context {
-  const values = sensitiveValuesOf(snapshot, processOf);
-  const scopes = scopesOf(snapshot);
-  const sensitive = new SensitiveNames(snapshot, scopes, processOf);
-  const dataByScope = new Map(scopes.map((scope) => [scope.id, sensitive.dataOf(scope)]));
-  return (variables, scopeId) => {
-    const { process = null, names = new Set<string>() } =
-      dataByScope.get(scopeId) ?? dataByScope.get(0) ?? {};
-    const shown = Object.entries(variables).filter(
-      ([name]) => process === null || !isSecretName(name, process, names, values),
-    );
-    return Object.fromEntries(shown.filter(([name, value]) => values.mask(value, names, name) === value));
-  };
-}
-
-/**
- * Whether a comparison with the variable would confirm a guess of a sensitive value. It is narrower than `copyFilter`, because a
- * message must still find an order whose id happens to contain somebody's PIN.
- * @param value the variable as operators see it, or undefined if it is hidden
- */
-export function revealsSensitive(
-  snapshot: Snapshot,
-  processOf: ProcessOf,
-  process: ProcessDefinition | undefined,
-  name: string,
-  value: Value | undefined,
-): boolean {
-  const hiding = process && withFormerNames(process, snapshot.formerNames);
-  if (value === undefined) return sensitiveNames(hiding ?? null)?.has(name) === true;
-  // A value that only a called process has held as sensitive must still correlate with its caller.
-  const values = sensitiveValuesOf({ ...snapshot, quotedValues: [] }, processOf);
-  const derived = hiding?.sensitiveNames;
-  const isDerived = derived?.has(name) === true || derived?.has(ANYTHING) === true;
-  return isDerived ? values.mask(value, new Set(), name) !== value : values.has(value, name);
 }
 
 function tokenView(token: Token, partId: number | null): Record<string, unknown> {
@@ -191,7 +164,7 @@ function tokenView(token: Token, partId: number | null): Record<string, unknown>
   };
 }
 
-export interface ScopeView {
+export interface ScopeView extends VariablesView {
   readonly id: number;
   readonly parentId: number | null;
   readonly elementId: string;
@@ -200,42 +173,40 @@ export interface ScopeView {
   readonly index: number | null;
   readonly called: NonNullable<Scope['called']> | null;
   readonly partId: number | null;
-  /** The variables are null if they are withheld. */
-  readonly variables: Context | null;
-  readonly hiddenVariables: readonly string[];
   readonly repeatedVariables?: readonly string[];
+}
+
+const WITHHELD_VARIABLES: VariablesView = { variables: null, hiddenVariables: [] };
+
+function variablesView(
+  stored: Context,
+  process: ProcessDefinition | null,
+  marks: InstanceMarks | null,
+): VariablesView {
+  if (process === null) return WITHHELD_VARIABLES;
+  if (marks === null) return { variables: stored, hiddenVariables: [] };
+  const { variables, hiddenBy, unlistedBy } = marks.show(process, stored);
+  return {
+    variables,
+    hiddenVariables: Object.keys(hiddenBy),
+    hiddenBy,
+    ...(unlistedBy !== null && { unlistedBy }),
+  };
 }
 
 function scopeView(
   scope: Scope,
   partId: number | null,
-  data: ScopeData | null,
-  values: SensitiveValues | null,
+  shown: VariablesView,
   omitted: readonly string[] = [],
 ): ScopeView {
   const { id, parentId, elementId, kind = null, index = null, called = null } = scope;
-  const view = { id, parentId, elementId, kind, index, called, partId };
-  if (data === null) return { ...view, variables: null, hiddenVariables: [] };
-  const { process, names: sensitive } = data;
-  const isSecret = (name: string): boolean =>
-    values !== null && isSecretName(name, process, sensitive, values);
-  const shown: [string, Value][] = [];
-  const hiddenVariables: string[] = [];
-  const repeatedVariables = omitted.filter((name) => !sensitive.has(name) && !isSecret(name));
-  for (const [name, value] of Object.entries(scope.variables)) {
-    if (repeatedVariables.includes(name)) continue;
-    const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive, name);
-    const isCopy = masked !== value && !isContext(value) && !Array.isArray(value);
-    if (isSecret(name)) hiddenVariables.push(WITHHELD_TEXT);
-    else if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
-    else shown.push([name, masked]);
-  }
-  return {
-    ...view,
-    variables: Object.fromEntries(shown),
-    hiddenVariables,
-    ...(repeatedVariables.length > 0 && { repeatedVariables }),
-  };
+  const view = { id, parentId, elementId, kind, index, called, partId, ...shown };
+  const variables = shown.variables ?? {};
+  const repeatedVariables = omitted.filter((name) => Object.hasOwn(variables, name));
+  if (repeatedVariables.length === 0) return view;
+  const others = Object.entries(variables).filter(([name]) => !repeatedVariables.includes(name));
+  return { ...view, variables: Object.fromEntries(others), repeatedVariables };
 }
 
 function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
@@ -247,21 +218,36 @@ function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
     channel,
     idempotencyKey,
     awaitedUntil: timer && new Date(timer.dueAtMs),
+    ...(call.lacksUndo && { isPastUndoing: true }),
+    ...(call.hasSucceeded && { hasSucceeded: true }),
   };
 }
 
-export function keysView<Key extends AliasValue>(
-  keys: readonly Key[],
-  secretKeys: ReadonlySet<string>,
-): Key[] {
-  return keys.map((key) => (secretKeys.has(key.value) ? { ...key, value: WITHHELD_TEXT } : key));
+type HeldFor = (wait: WaitOf<'hold'>) => readonly number[];
+
+/** Returns a function that lists the unsettled calls for which a token is held, by the rules of engine/core/calls/holds.ts. */
+function heldForIn(snapshot: Snapshot): HeldFor {
+  const calls = snapshot.interruptedCalls?.filter(isUnsettled) ?? [];
+  if (calls.length === 0) return () => [];
+  const tokens = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.tokens);
+  const scopeIds = new Map<number | null, number>(tokens.map(({ id, scopeId }) => [id, scopeId]));
+  const scopes = new Map(scopesOf(snapshot).map((scope) => [scope.id, scope]));
+  const idsAround = (tokenId: number | null): readonly number[] => {
+    const scope = scopes.get(scopeIds.get(tokenId) ?? -1);
+    if (scope === undefined) return [];
+    return isUndoScope(scope) ? [scope.id] : [scope.id, ...idsAround(scope.ownerTokenId)];
+  };
+  return ({ tokenId, before }) => {
+    const ids = idsAround(tokenId).slice(0, before === 'end' ? 1 : undefined);
+    return calls.filter(({ heldScopeId = 0 }) => ids.includes(heldScopeId)).map(({ id }) => id);
+  };
 }
 
-function waitView(
-  wait: Wait,
-  partId: number | null,
-  secretKeys: ReadonlySet<string>,
-): Record<string, unknown> {
+function keysView(keys: readonly AliasValue[]): readonly AliasValue[] {
+  return keys.map((key) => (key.isSecret ? { ...key, value: WITHHELD_TEXT } : key));
+}
+
+function waitView(wait: Wait, partId: number | null, heldFor: HeldFor): Record<string, unknown> {
   const { id, tokenId, scopeId = null, elementId, kind } = wait;
   const common = { id, tokenId, scopeId, elementId, partId, kind };
   switch (wait.kind) {
@@ -273,7 +259,7 @@ function waitView(
         cycle: wait.cycle ?? null,
       };
     case 'message':
-      return { ...common, channel: wait.channel, aliases: keysView(wait.aliases, secretKeys) };
+      return { ...common, channel: shownName(wait.channel, wait), aliases: keysView(wait.aliases) };
     case 'call':
       return {
         ...common,
@@ -283,11 +269,15 @@ function waitView(
         attempt: wait.attempt,
         ...(wait.isSuspended === true ? { isSuspended: true } : {}),
         ...(wait.kept === undefined ? {} : { hasKeptOutcome: true }),
+        ...(wait.isOverdue && { isOverdue: true }),
+        ...(wait.incident && { incident: wait.incident }),
         ...(wait.acceptedWith === undefined ? {} : { acceptedWith: wait.acceptedWith }),
-        aliases: keysView(wait.aliases, secretKeys),
+        aliases: keysView(wait.aliases),
       };
     case 'signal':
-      return { ...common, name: wait.name };
+      return { ...common, name: shownName(wait.name, wait) };
+    case 'hold':
+      return { ...common, before: wait.before, callNumbers: heldFor(wait) };
     case 'user-task':
     case 'condition':
     case 'ad-hoc':

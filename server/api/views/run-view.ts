@@ -81,11 +81,9 @@ export function contractView({ model, channel, source }: ServedChannel): View {
   };
 }
 
-/** @param shown masks the sensitive values in a worker's message */
 export function previewView(
   { task, version, refusal, upgrades }: ReplayPreview,
   executions: readonly Execution[],
-  shown: (text: string) => string,
 ): View {
   return {
     taskId: task.id,
@@ -96,23 +94,20 @@ export function previewView(
     reason: refusal?.message ?? null,
     ...policyView(task.terms),
     attempts: task.attempts,
-    lastError: task.lastError && shown(task.lastError),
-    executions: executions.map((each) => executionView({ ...each, error: each.error && shown(each.error) })),
-    upgrades: upgrades.map((upgrade) => upgradeView(upgrade, shown)),
+    lastError: task.lastError,
+    executions: executions.map(executionView),
+    upgrades: upgrades.map(upgradeView),
   };
 }
 
-function upgradeView(
-  { served, version, terms, inputError, isForbidden, changes }: Upgrade,
-  shown: (text: string) => string,
-): View {
+function upgradeView({ served, version, terms, inputError, isForbidden, changes }: Upgrade): View {
   return {
     channel: served.channel.name,
     contractVersion: version,
     handlerVersion: version,
     ...policyView(terms),
     isInputCompatible: inputError === null,
-    inputError: inputError && shown(inputError),
+    inputError,
     isSelectable: inputError === null && !isForbidden,
     changes,
   };

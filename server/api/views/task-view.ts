@@ -3,11 +3,14 @@ import { isUtf8 } from 'node:buffer';
 import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson, parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
+import { CLEAN, flattened, hiddenBy } from '../../../engine/core/secrets/mark.ts';
+import { maskedBody, withheld, WITHHELD_TEXT } from '../../../engine/core/secrets/masking.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';
+import { secretsOfRow } from '../../../engine/tasks/row-secrets.ts';
 import { bodyFormOf } from '../http/media-type.ts';
-import type { SensitiveData } from './sensitive-data.ts';
 import { backoffView } from './service-view.ts';
 
 /** Shows a task's summary, with its contract, and with its progress note parsed from JSON. */
@@ -31,26 +34,24 @@ function contractView({ effect, timeoutMs, lostLock, badResult, onTerminal, back
   };
 }
 
-/** Shows a task with its body as a worker would get it: JSON, a string or base64. Sensitive values are withheld. */
+/** Shows a task with its body as a worker would get it: JSON, a string or base64. Its hidden parts are withheld. */
 export function taskView(
-  { body, quotedCount, ...task }: TaskRow,
-  sensitive: SensitiveData,
+  { body, secrets: stored, ...task }: TaskRow,
+  model: PackageModel | null,
 ): Record<string, unknown> {
-  const view = { ...taskSummaryView(task), headers: sensitive.headers(task.headers) };
-  // A call's body is masked by the names of its parameters, but a send's body may be sensitive as a whole.
-  const holders = task.idempotencyKey.includes('call-') ? [] : [`channel:${task.channel}`, 'channel:*'];
+  const secrets = secretsOfRow({ secrets: stored, contract: task.terms }, model);
+  const headers =
+    secrets?.headers === undefined
+      ? task.headers
+      : Object.fromEntries(Object.keys(task.headers).map((name) => [name, WITHHELD_TEXT]));
+  const view = { ...taskSummaryView(task), headers };
   const form = bodyFormOf(task.contentType);
-  const parsed = form === 'json' || !sensitive.isEmpty ? parseExactJson(body) : null;
-  if (quotedCount && !(parsed?.ok && sensitive.countQuoted(parsed.value as Value) >= quotedCount))
-    return { ...view, body: sensitive.withheld() };
-  if (form === 'json' && parsed?.ok)
-    return { ...view, body: sensitive.payload(parsed.value as Value, holders) };
-  // Text and bytes cannot be partly masked. They are withheld if they are sensitive when read as JSON, a string or base64.
-  const readings = sensitive.isEmpty
-    ? []
-    : [parsed?.ok ? (parsed.value as Value) : null, body.toString(), body.toString('base64')];
-  if (readings.some((each) => sensitive.payload(each, holders) !== each))
-    return { ...view, body: sensitive.withheld() };
+  const parsed = form === 'json' ? parseExactJson(body) : null;
+  if (parsed?.ok)
+    return { ...view, body: secrets === null ? parsed.value : maskedBody(parsed.value as Value, secrets) };
+  // Text and bytes cannot be masked in part.
+  const cause = secrets && (hiddenBy(flattened(secrets.body ?? CLEAN, null, new Set())) ?? secrets.names[0]);
+  if (typeof cause === 'string') return { ...view, body: withheld(cause) };
   if (form === 'text' && isUtf8(body)) return { ...view, body: body.toString('utf8') };
   return { ...view, bodyBase64: body.toString('base64') };
 }

@@ -12,9 +12,10 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
-import { secretKeysOf, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
+import { searchedScopesOf } from '../../../engine/commit/write/search-columns.ts';
+import { marksOf } from '../../../engine/core/secrets/snapshot-marks.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
-import { processesOf, withParts, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
+import { processesOf, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import {
@@ -38,7 +39,6 @@ import {
   type SearchedDeployment,
 } from '../../../engine/store/queries/search.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
-import { snapshotView } from './instance-view.ts';
 
 export interface ValueQuery {
   /** Null searches every variable at any depth, the business key and the aliases. */
@@ -183,9 +183,9 @@ function isHidden(
 ): boolean {
   if (deployments.holds.unreadable.some(concerns)) return true;
   return deployments.live().some(({ model }) => {
-    const { sensitiveNames, hiddenNames } = summaryOf(model);
-    if (sensitiveNames.length === 0 || !concerns({ id: model.deploymentId, ...model.identity })) return false;
-    return variable === null || sensitiveNameIn(variable, hiddenNames) !== undefined;
+    const { hasSecrets, hiddenNames, derivedNames } = summaryOf(model);
+    if (!hasSecrets || !concerns({ id: model.deploymentId, ...model.identity })) return false;
+    return variable === null || sensitiveNameIn(variable, [...hiddenNames, ...derivedNames]) !== undefined;
   });
 }
 
@@ -283,21 +283,17 @@ async function matching(
 ): Promise<InstanceSummary | null> {
   const whole = await wholeInstance(deps.database, row);
   if (whole === null) return null;
-  const { summary, snapshot: own } = whole;
-  const keys = [
-    summary.businessKey,
-    ...(summary.endedAt === null ? own.aliases.map(({ value }) => value) : []),
-  ];
+  const { summary, snapshot } = whole;
+  const aliases = summary.endedAt === null ? snapshot.aliases.filter(({ isSecret }) => !isSecret) : [];
+  const keys = [summary.businessKey, ...aliases.map(({ value }) => value)];
   const isKey = query.variable === null && keys.includes(query.value);
-  if (!isKey && !own.scopes.some(({ variables }) => hasValue(variables, query))) return null;
-  // The parts are not searched, but their sensitive values hide copies elsewhere.
-  const snapshot = await withParts(deps, own);
+  // This test spares most instances the reading of their models.
+  if (!isKey && !snapshot.scopes.some(({ variables }) => hasValue(variables, query))) return null;
   const processOf = await processesOf(deps, snapshot);
-  const isOpenKey = isKey && !secretKeysOf(snapshot, processOf).has(query.value);
-  if (isOpenKey && sensitiveValuesOf(snapshot, processOf).redact(query.value) === query.value) return summary;
-  const view = snapshotView(snapshot, processOf);
-  const shown = [view, ...view.scopes.filter(({ partId }) => partId === null)];
-  return shown.some(({ variables }) => hasValue(variables, query)) ? summary : null;
+  const marks = marksOf(snapshot, processOf);
+  if (marks?.isAll === true) return null;
+  const shown = searchedScopesOf(snapshot, marks, processOf);
+  return isKey || shown.some(({ variables }) => hasValue(variables, query)) ? summary : null;
 }
 
 /** Makes the test for `SearchedList.concerns`: a deployment must be in the scope, and match the list's filters. */

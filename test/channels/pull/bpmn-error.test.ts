@@ -1,6 +1,7 @@
 /** A worker ends its task in a BPMN error: whole engines, over HTTP. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { withheldText } from '../../../engine/core/secrets/masking.ts';
 import { BpmnError } from '../../../server/index.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type Answer, type InstanceAnswer, type TaskAnswer } from '../../support/engine.ts';
@@ -356,8 +357,11 @@ for (const target of testDatabases()) {
       const { entries } = (await engine.get(`/sutra/instances/${task.instanceId}/history`)).body;
       const text = JSON.stringify(entries);
       assert.doesNotMatch(text, /canary/);
-      assert.match(text, /"seen":"yes"/, 'what is not sensitive is audited');
-      assert.deepEqual(entries.find(({ event }) => event === 'errorThrown')?.detail, { code: 'DECLINED' });
+      assert.doesNotMatch(text, /"yes"/, 'the request held a secret, so all that comes back is hidden');
+      assert.deepEqual(entries.find(({ event }) => event === 'errorThrown')?.detail, {
+        code: 'DECLINED',
+        message: withheldText('pin'),
+      });
     });
 
     for (const kind of ['class', 'shape']) {

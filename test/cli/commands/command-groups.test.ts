@@ -61,7 +61,7 @@ describe('sutra completion bash', () => {
       'instance m': 'move migrate',
       'db re': 'rekey',
       'worker ': 'list revoke ceilings',
-      'task retry --inc': '--include-once',
+      'delivery retry --new': '--new-input',
       'task list --channel retry --st': '--state',
       'lint --format ': 'text json sarif',
       'lint --format = s': 'sarif',

@@ -6,7 +6,7 @@ import {
   type BpmnOptions,
   type BpmnResult,
 } from '../../../definitions/package/compile/compile-bpmn.ts';
-import { withSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { withSecrets } from '../../../definitions/package/secrets/with-secrets.ts';
 import { Instance } from '../../engine/core/instance.ts';
 import { fileOf } from '../notations/bpmn/marked-file.ts';
 import { nodeOf } from '../notations/bpmn/model-of.ts';
@@ -89,7 +89,12 @@ export function chain(...ids: readonly string[]): string {
 /** An instance of the file's first process, not yet started, that can call the others. */
 export function instanceOf(text: string, options: BpmnOptions = {}): Instance {
   const { processes: compiled, findings } = compileVendor(text, options);
-  const processes = [...withSensitiveNames(new Map(compiled.map((each) => [each.id, each]))).values()];
+  const processes = [
+    ...withSecrets({
+      processes: new Map(compiled.map((each) => [each.id, each])),
+      channels: new Map(),
+    }).values(),
+  ];
   const [process] = processes;
   assert.ok(process !== undefined, JSON.stringify(findings, null, 1));
   return new Instance(process, { callable: processes });

@@ -251,10 +251,10 @@ describe('a name that is an expression', () => {
         if (kind === 'error') assert.ok(snapshot.failure.message.includes(`BPMN error ${shown}`));
         return shown;
       };
-      for (const code of ['="E-" + substring(pin, 2)', '=echo', '=string(all)'])
+      for (const code of ['="E-" + substring(pin, 2)', '=string(all)'])
         assert.equal(shownOf(code), '[withheld]', code);
-      const ordinary = ['=why', '="HTTP_" + string(status)', 'FIXED'];
-      assert.deepEqual(ordinary.map(shownOf), ['LATE', 'HTTP_404', 'FIXED']);
+      const ordinary = ['=why', '=echo', '="HTTP_" + string(status)', 'FIXED'];
+      assert.deepEqual(ordinary.map(shownOf), ['LATE', 'E-q83920', 'HTTP_404', 'FIXED']);
     });
 
   test('of a message may be a constant, and must be one to start a process', () => {

@@ -34,7 +34,7 @@ const files = (version = '1') => ({
   'flows/passing.yaml': 'steps: [{ send: notes, body: =order }, { set: { order: 1 } }]',
   'flows/dated.yaml': `steps: [{ set: { order.due: '=date("2026-03-01")' } }, { call: work, input: { order: =order } }]`,
   'flows/hidden.yaml':
-    'variables: { card: { sensitive: true } }\nsteps: [{ set: { card: =order } }, { call: work }]',
+    'variables: { card: { sensitive: true } }\nsteps: [{ set: { card: =order } }, { call: work, input: { card: =card } }]',
   'flows/grow.yaml': `steps:
   - { call: "registered:grow", id: one, input: { order: =order }, output: first }
   - { call: "registered:grow", id: two, input: { order: =first }, output: second }
@@ -202,7 +202,7 @@ for (const target of testDatabases()) {
       assert.equal(view.status, 200);
       assert.ok(!JSON.stringify(view.body).includes(CANARY));
       assert.doesNotMatch(JSON.stringify(view.body), /bodyValues|valueBytes/);
-      await finish('work', { card: order, order });
+      await finish('work', { card: order });
     });
 
     it('lets a call refer to a part of a value, and gives a send a copy of it', async () => {

@@ -238,13 +238,12 @@ test('a call that times out is withdrawn, and without a catcher the instance fai
   assert.deepEqual([late.code, late.isRetryable], ['SUTRA.INBOUND.NOT_CORRELATED', false]);
 });
 
-test('a retry after a timeout sends a fresh request under a fresh key, and the old key fits nothing', () => {
+test('a retry after a timeout sends the request again under the same key', () => {
   const instance = calling(call('c', 'jobs', { timeoutMs: 5000 })).start();
   instance.fire('c').retry();
   assert.equal(instance.status, 'running');
   const keys = instance.sends.map(({ idempotencyKey }) => idempotencyKey);
-  assert.equal(new Set(keys).size, 2);
-  assert.equal(instance.send('jobs', {}, { key: keys[0] ?? '' }).kind, 'refused');
+  assert.deepEqual(keys, [keys[0], keys[0]]);
   assert.equal(instance.send('jobs', {}, { key: keys[1] ?? '' }).kind, 'advanced');
   assert.deepEqual(instance.active, ['next']);
 });

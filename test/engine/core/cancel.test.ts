@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { advance } from '../../../engine/core/advance.ts';
-import { addEntries, emptySummary } from '../../../engine/core/migration/history-summary.ts';
 import { NOT_BEGUN } from '../../../engine/core/state/interrupted-call.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
 import * as bpmn from '../../support/model-builder.ts';
@@ -164,47 +163,93 @@ test('the undo steps of a block are named if its first call is under way, and in
   assert.deepEqual(rest(run.finishCalls('book')), ['refund 0']);
 });
 
-/** Returns what a cancellation names if the instance has this history. */
-function namedWith({ process, snapshot, calls }, history) {
+const incidentsOf = (run) => run.ofKind('callIncident').flatMap(({ undo }) => undo?.lostIds.join() ?? []);
+
+test('a block whose last call fails after the cancellation gets its incident then', () => {
+  const begun = () => started([pay]).finishCalls('charge').mustAdvance(COMPENSATE);
+  const run = begun();
+  assert.deepEqual(incidentsOf(run), []);
+  const [{ idempotencyKey: key }] = run.snapshot.interruptedCalls;
+  run.mustAdvance({ kind: 'callError', key, code: 'NO', message: null, variables: {} });
+  assert.deepEqual([incidentsOf(run), run.status], [['refund'], 'terminated']);
+  const undone = begun().finishCalls('book').finishCalls('refund');
+  assert.deepEqual([undone.effects.filter(({ undo }) => undo), undone.status], [[], 'terminated']);
+});
+
+const late = (...steps) => ({ try: steps, 'on-timeout': { id: 'late', after: 'P1D', steps: [] } });
+const CLOSED = { child: { steps: [a] } };
+
+/** Each row has the steps, what happens before the cancellation, and the undo steps that it names and that its incident names. */
+const INCIDENTS = {
+  'a flow without inputs': [[child, ship], (run) => run.answer('a'), 'una', ['una']],
+  'an unfinished block': [[pay], (run) => run.answer('charge'), 'refund', ['refund']],
+  'no flow that is meant to leave them': [
+    [{ ...child, intended: ['UNDO_LEFT_BEHIND'] }, ship],
+    (run) => run.answer('a'),
+    'una',
+    [],
+  ],
+  'no block that the model has interrupted': [
+    [late(pay), ship],
+    (run) => run.answer('charge').fire('late'),
+    'refund',
+    [],
+  ],
+  'no block that an operator has left': [
+    [pay, ship],
+    (run) =>
+      run
+        .answer('charge')
+        .mustAdvance({ kind: 'move', moves: [{ from: 'pay', to: 'ship', tokenId: null }], variables: {} }),
+    'refund',
+    [],
+  ],
+};
+
+for (const [name, [steps, prepare, named, incidents]] of Object.entries(INCIDENTS))
+  test(`a cancellation raises an incident for the undo steps of ${name}`, () => {
+    const begun = () => prepare(started(steps, CLOSED, QUEUED));
+    const run = begun().mustAdvance(COMPENSATE);
+    assert.deepEqual([left(run), incidentsOf(run), run.status], [named, incidents, 'terminated']);
+    const abandoned = begun().cancel();
+    assert.deepEqual([left(abandoned), incidentsOf(abandoned)], [named, []]);
+  });
+
+test('a long loop leaves one entry, also if its runs are stored apart', () => {
+  withTinySizes(() => {
+    const loop = { 'for-each': 'n', in: '=for i in 1..20 return i', steps: [child, b] };
+    const run = started([loop, ship], CLOSED, QUEUED);
+    for (let count = 0; count < 20; count += 1) run.answer('a');
+    assert.ok(run.snapshot.parts.length > 0);
+    for (let count = 0; count < 20; count += 1) run.answer('b', { id: count });
+    assert.deepEqual(
+      run.snapshot.dropped.map(({ stepIds, count }) => [stepIds, count]),
+      [[['una'], 20]],
+    );
+  });
+});
+
+test('an instance without undo steps or called flows stores nothing for them', () => {
+  assert.doesNotMatch(JSON.stringify(started([ship]).snapshot), /drop/i);
+});
+
+/** Returns what a cancellation names and raises if an earlier release has begun the instance. It has no history to read. */
+function namedIfOld({ process, snapshot, calls }) {
+  const { knowsDrops: _flag, dropped: _dropped, ...old } = snapshot;
   const { instanceId, deploymentId } = snapshot;
-  const context = { instanceId, deploymentId, calls, nowMs: 0, history: () => history };
-  const [{ detail }] = advance(process, snapshot, COMPENSATE, context).effects;
-  return [detail.undoStepsLeft, detail.undoStepsInDoubt];
+  const context = { instanceId, deploymentId, calls, nowMs: 0, history: () => undefined };
+  const { effects } = advance(process, old, COMPENSATE, context);
+  assert.ok(!effects.some(({ kind }) => kind === 'callIncident'));
+  return [effects[0].detail.undoStepsLeft, effects[0].detail.undoStepsInDoubt];
 }
 
-/** Sums up the history as a release before 0.6.0 wrote it. */
-const unnamedHistory = ({ effects }) =>
-  addEntries(
-    emptySummary(),
-    effects
-      .filter(({ kind }) => kind === 'history')
-      .map(({ event, elementId, detail }) => ({ event, elementId, detail })),
-  );
-
-test('without the history, all undo steps are in doubt', () => {
-  const run = started([a, child, ship], { child: { steps: [b] } }).finishCalls('a', 'b');
-  assert.deepEqual(namedWith(run, null), [undefined, 'unb, una']);
-  assert.deepEqual(namedWith(started([ship]), null), [undefined, undefined]);
-});
-
-test('a step whose id another flow has too is in doubt if the history names no called process', () => {
-  const namesake = { ...a, compensate: [call('other')] };
-  const run = started([child, ship, namesake], { child: { steps: [a] } }).finishCalls('a');
-  assert.deepEqual(namedWith(run, unnamedHistory(run)), [undefined, 'una']);
-  assert.deepEqual([left(run.mustAdvance(COMPENSATE)), doubtful(run)], ['una', undefined]);
-});
-
-test('a called process that the engine cannot find again is in doubt', () => {
-  const blind = [undefined, 'any in the process that child has called'];
-  const computed = started([{ ...child, flow: '="child"' }, ship], { child: { steps: [a] } }).finishCalls(
-    'a',
-  );
-  assert.deepEqual(namedWith(computed, null), blind);
-  assert.deepEqual(namedWith(computed, unnamedHistory(computed)), blind);
-  const { process, snapshot, calls, effects } = computed;
-  const undeployed = { process, snapshot, calls: { ...calls, resolve: () => null, get: () => null } };
-  const entries = effects.filter(({ kind }) => kind === 'history');
-  assert.deepEqual(namedWith(undeployed, addEntries(emptySummary(), entries)), blind);
+test('an instance of an earlier release doubts only the undo steps that its models can drop', () => {
+  const run = started([b, child, ship], CLOSED).finishCalls('b', 'a');
+  assert.deepEqual(namedIfOld(run), [undefined, 'una']);
+  const open = started([b, child, ship], { child: { inputs: {}, steps: [a] } }).finishCalls('b', 'a');
+  assert.deepEqual(namedIfOld(open), [undefined, undefined]);
+  const computed = started([{ ...child, flow: '="child"' }, ship], CLOSED).finishCalls('a');
+  assert.deepEqual(namedIfOld(computed), [undefined, 'any in the process that child has called']);
   assert.deepEqual([left(computed.mustAdvance(COMPENSATE)), doubtful(computed)], ['una', undefined]);
 });
 
@@ -218,27 +263,13 @@ test('the undo steps of the work before an import are in doubt', () => {
   assert.deepEqual([left(run.mustAdvance(COMPENSATE)), doubtful(run)], [undefined, 'unb, una']);
 });
 
-test('so are those of an interrupted block in which a late result was dropped', () => {
-  const late = { try: [pay], 'on-timeout': { id: 'late', after: 'P1D', steps: [] } };
-  const begun = () => started([late, ship]).fire('late');
-  assert.equal(doubtful(begun().mustAdvance(COMPENSATE)), undefined);
-  const run = begun();
-  run.effects.push({ kind: 'history', event: 'resultDropped', elementId: 'charge', detail: {} });
-  assert.equal(doubtful(run.mustAdvance(COMPENSATE)), 'refund');
+test('so are those of a block that an event has interrupted while its first call was under way', () => {
+  const cancelled = (options) =>
+    started([late(pay), ship], {}, options)
+      .fire('late')
+      .cancel();
+  assert.deepEqual([doubtful(cancelled({})), doubtful(cancelled(QUEUED))], ['refund', undefined]);
 });
-
-for (const [from, to] of [
-  ['pay', 'ship'],
-  ['charge', 'book'],
-])
-  test(`so are those of a block whose result was dropped after a move from ${from}`, () => {
-    const move = { kind: 'move', moves: [{ from, to, tokenId: null }], variables: {} };
-    const moved = () => started([pay, ship]).mustAdvance(move);
-    assert.equal(doubtful(moved().cancel()), undefined);
-    const run = moved();
-    run.effects.push({ kind: 'history', event: 'resultDropped', elementId: 'charge', detail: {} });
-    assert.equal(doubtful(run.cancel()), 'refund');
-  });
 
 const failing = saga(a, b, ship);
 const UNDOING = {

@@ -1,8 +1,7 @@
 /** A migration names the finished work whose undo steps it seems to bring within reach, or takes out of it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { advance } from '../../../engine/core/advance.ts';
-import { addEntries, emptySummary } from '../../../engine/core/migration/history-summary.ts';
+import { NOT_BEGUN } from '../../../engine/core/state/interrupted-call.ts';
 import { warningsIn } from '../../../engine/turns/turn-preview.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
 import { migration, NEXT_ID, reasonsAgainst } from './migration.ts';
@@ -65,24 +64,31 @@ const RENAMING = Object.fromEntries(['', '-try', '-try-undo'].map((end) => [`a${
 const renamed = { ...a, id: 'b' };
 const own = (...steps) => ({ main: { steps: [...steps, ship] } });
 
-/** Each row has the two versions, the mapping, and the undo step that a cancellation doubts afterwards. */
+/** Each row has the two versions, the mapping, and the undo steps that a cancellation leaves afterwards. */
 const CANCELLED_LATER = {
   'a flow that has returned loses its undo steps': [closed(a), closed(call('a')), {}, 'una'],
   'its steps move into the caller': [closed(a), { main: { steps: [saga(a, ship)] } }, {}, 'una'],
   'an unfinished block loses its undo steps': [refunded, block({ 'on-error': { steps: [] } }), {}, 'refund'],
-  'a step with a record is renamed': [own(a), own(renamed), RENAMING],
-  'such a step of a running flow is renamed': [closed(a, call('c')), closed(renamed, call('c')), RENAMING],
+  'a step with a record is renamed': [own(a), own(renamed), RENAMING, 'una'],
+  'such a step of a running flow is renamed': [
+    closed(a, call('c')),
+    closed(renamed, call('c')),
+    RENAMING,
+    'una',
+  ],
   'an unfinished block is renamed': [
     refunded,
     block({ id: 'settle', compensate: [call('refund')] }),
     { pay: 'settle' },
+    'refund',
   ],
 };
 
 for (const [name, [old, next, elements, expected]] of Object.entries(CANCELLED_LATER))
-  test(`the doubts of a cancellation after a migration in which ${name}`, () => {
+  test(`the undo steps that a cancellation leaves after a migration in which ${name}`, () => {
     const run = begun(old, next).mustAdvance(migration(elements)).cancel();
-    assert.equal(run.ofKind('history')[0].detail.undoStepsInDoubt, expected);
+    const { undoStepsLeft, undoStepsInDoubt } = run.ofKind('history')[0].detail;
+    assert.deepEqual([undoStepsLeft, undoStepsInDoubt], [expected, undefined]);
   });
 
 test('a cancellation names nothing for work that was done after its undo steps were removed', () => {
@@ -90,29 +96,15 @@ test('a cancellation names nothing for work that was done after its undo steps w
   assert.equal(warningsOf(run.mustAdvance(migration()).finishCalls('c', 'b').cancel()), '');
 });
 
-test('a cancellation doubts the undo steps of an earlier deployment that can no longer be read', () => {
-  const { snapshot, effects, calls } = begun(closed(a), closed(call('a'))).mustAdvance(migration());
-  const context = {
-    instanceId: snapshot.instanceId,
-    deploymentId: NEXT_ID,
-    nowMs: 0,
-    calls: {
-      ...calls,
-      get: (deploymentId, id) => (deploymentId === NEXT_ID ? calls.get(NEXT_ID, id) : null),
-    },
-    history: () =>
-      addEntries(
-        emptySummary(),
-        effects.filter(({ kind }) => kind === 'history'),
-      ),
-  };
-  const [{ detail }] = advance(
-    calls.get(NEXT_ID, 'main'),
-    snapshot,
-    { kind: 'cancel', reason: 'test' },
-    context,
-  ).effects;
-  assert.equal(detail.undoStepsInDoubt, 'any of the deployment dep-1');
+test('a cancellation doubts the undo steps that a migration has added for finished work', () => {
+  for (const [old, next, expected] of [
+    [own(call('a')), own(a), 'una'],
+    [block({ 'on-error': { steps: [] } }), refunded, 'refund'],
+  ]) {
+    const run = new Run(old, { [NEXT_ID]: next }, { requestOf: () => NOT_BEGUN }).start().answer('a');
+    run.mustAdvance(migration()).cancel();
+    assert.equal(run.ofKind('history')[0].detail.undoStepsInDoubt, expected);
+  }
 });
 
 test('such a warning refuses a plain migration', () => {

@@ -175,6 +175,7 @@ class Chooser {
 /** The stimulus that satisfies the wait. */
 export function stimulusFor(wait: Wait, pick: number, snapshot: Snapshot): Stimulus {
   const n = pick % 7;
+  // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- No stimulus ends a hold.
   switch (wait.kind) {
     case 'timer':
       return { kind: 'timer', waitId: wait.id };

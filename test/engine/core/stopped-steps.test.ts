@@ -77,11 +77,16 @@ test('a run that is stored apart is undone with its own answer', () => {
   });
 });
 
-test('the end of the flow undoes the step if the timeout does not, and a cancellation names its key', () => {
+test('the step is undone at once if the timeout does not compensate, and a cancellation names its key', () => {
   const steps = [{ try: [charge], 'on-timeout': { id: 'late', after: 'P1D', steps: [call('invoice')] } }];
   assert.deepEqual(started(steps).finishCalls('a').fire('late').undone(), ['una A']);
   const run = started(steps).finishCalls('a').fire('late').cancel();
-  assert.equal(run.ofKind('callIncident')[0].call.idempotencyKey, run.sends[0].idempotencyKey);
+  const abandoned = run.ofKind('history').find(({ event }) => event === 'callAbandoned');
+  assert.equal(abandoned.detail.idempotencyKey, run.sends[0].idempotencyKey);
+  assert.deepEqual(
+    run.ofKind('callIncident').map(({ call }) => call.elementId),
+    ['una'],
+  );
 });
 
 test('a step that an operator has moved past is undone only by compensate', () => {

@@ -8,6 +8,7 @@
 import assert from 'node:assert/strict';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { Secrets } from '../../../engine/core/secrets/mark-types.ts';
 import type { AdvanceResult, Effect, RecordKey } from '../../../engine/core/state/effect.ts';
 import {
   decodePart,
@@ -27,6 +28,7 @@ const MAX_ATTEMPTS = 20;
 /** Records of data stores, which a turn reads when it is asked to, and writes when it has advanced. */
 export class RecordStore {
   readonly #values = new Map<string, Value>();
+  readonly #secrets = new Map<string, Secrets | undefined>();
 
   get(store: string, key: string): Value {
     return this.#values.get(nameOf(store, key)) ?? null;
@@ -43,9 +45,15 @@ export class RecordStore {
     });
   }
 
+  secretsOf({ store, key }: RecordKey) {
+    return this.#secrets.get(nameOf(store, key));
+  }
+
   write(effects: readonly Effect[]): void {
     for (const effect of effects) {
-      if (effect.kind === 'recordWritten') this.set(effect.store, effect.key, effect.value);
+      if (effect.kind !== 'recordWritten') continue;
+      this.set(effect.store, effect.key, effect.value);
+      this.#secrets.set(nameOf(effect.store, effect.key), effect.secrets);
     }
   }
 }
@@ -76,6 +84,7 @@ class TurnRecords {
         const record = this.#read.get(nameOf(store, key));
         return record === undefined || (isForUpdate && !record.isLocked) ? undefined : record.value;
       },
+      secretsOf: (key) => this.#store.secretsOf(key),
     };
   }
 }

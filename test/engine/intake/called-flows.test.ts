@@ -12,7 +12,7 @@ const bank = (version) => ({
   'channels.yaml': 'channels: [{ name: charge, transport: pull }, { name: refund, transport: pull }]',
   'schemas/order/default.json': '{ "type": "object", "properties": { "amount": { "minimum": 1 } } }',
   'flows/payment.yaml': `inputs: { order: 'urn:order', iban: string }
-variables: { iban: { sensitive: true } }
+variables: { iban: { sensitive: true }, paid: { shows: [id] } }
 result: { paymentId: =paid.id, account: =lower case(iban) }
 steps:
   - call: charge

@@ -18,7 +18,7 @@ const pay = (id) => ({ flow: 'pay', id });
 const ORDER = [pay('first'), call('gate'), pay('second'), call('ship')];
 const ENV = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
 
-/** Each row has two versions of the flow `pay`, the undo steps that are left, and those in doubt. */
+/** Each row has two versions of the flow `pay`, and the undo steps that are left. */
 const CALLED_ONCE = {
   'has lost its undo step': [PAYS, BARE, 'refund'],
   'has renamed the step': [PAYS, flow(undoable('debit')), 'refund'],
@@ -35,27 +35,22 @@ const CALLED_TWICE = {
     'refund (2 times)',
   ],
   'have no undo steps': [BARE, flow(call('debit'))],
-  'have an undo step in the first': [PAYS, BARE, undefined, 'refund'],
-  'have an undo step in the second': [BARE, PAYS, undefined, 'refund'],
-  'have different undo steps': [PAYS, flow(undoable('charge', 'repay')), undefined, 'refund, repay'],
-  'call a third flow in the first': [VIA_BANK, BARE, undefined, 'recall'],
-  'have inputs in the second': [PAYS, open(undoable('charge')), undefined, 'refund'],
+  'have an undo step in the first': [PAYS, BARE, 'refund'],
+  'have an undo step in the second': [BARE, PAYS, 'refund'],
+  'have different undo steps': [PAYS, flow(undoable('charge', 'repay')), 'refund, repay'],
+  'call a third flow in the first': [VIA_BANK, BARE, 'recall'],
+  'have inputs in the second': [PAYS, open(undoable('charge')), 'refund'],
   'leave a record of each run': [open(undoable('charge')), open(undoable('debit'))],
 };
 
 /** Each row has the package's own flows before and after a migration. Without its own `pay`, it calls another package's. */
 const MIGRATED = {
   'changes nothing': [{ pay: PAYS }, { pay: PAYS }, 'refund'],
-  'takes its undo step away': [{ pay: PAYS }, { pay: BARE }, undefined, 'refund'],
-  'renames its step': [{ pay: PAYS }, { pay: flow(undoable('debit')) }, undefined, 'refund'],
-  'moves it to a package without the undo step': [{ pay: PAYS }, {}, undefined, 'refund'],
-  'drops its call': [{}, { order: flow(call('gate'), { flow: 'mail' }), mail: BARE }, undefined, 'refund'],
-  'drops all calls': [
-    {},
-    { order: flow(call('gate')) },
-    undefined,
-    'any in the process that first has called, any in the process that second has called',
-  ],
+  'takes its undo step away': [{ pay: PAYS }, { pay: BARE }, 'refund'],
+  'renames its step': [{ pay: PAYS }, { pay: flow(undoable('debit')) }, 'refund'],
+  'moves it to a package without the undo step': [{ pay: PAYS }, {}, 'refund'],
+  'drops its call': [{}, { order: flow(call('gate'), { flow: 'mail' }), mail: BARE }, 'refund'],
+  'drops all calls': [{}, { order: flow(call('gate')) }, 'refund'],
   'drops a flow without undo steps': [{ pay: BARE }, { order: flow(call('gate')) }],
   'takes away the undo step of work that has not run': [
     { pay: flow(call('charge'), { 'for-each': 'n', in: '=[]', steps: [undoable('fee')] }) },
@@ -95,7 +90,8 @@ for (const target of testDatabases()) {
     const deployBank = () => deploy('bank', { bank: flow(undoable('wire', 'recall')) });
     const work = async () => api.complete(await api.fetchTask('work'), {});
     const cancel = async (body) => (await api.post(`/sutra/instances/${id}/cancel`, body)).body;
-    const dryWarnings = async (compensate) => (await cancel({ compensate, dryRun: true })).preview.warnings;
+    const dryWarnings = async (compensate) =>
+      (await cancel({ abandon: !compensate, dryRun: true })).preview.warnings;
     const migrate = async (flows) => {
       const deploymentId = await deploy('shop', flows);
       const { status, body } = await api.post(`/admin/instances/${id}/migrate`, { deploymentId, accept });
@@ -129,15 +125,15 @@ for (const target of testDatabases()) {
         for (const warnings of named) assert.deepEqual(namedIn(warnings), [left, undefined]);
       });
 
-    for (const [name, [first, second, left, doubtful]] of Object.entries(CALLED_TWICE))
-      it(`may have run in two versions that ${name}`, async () => {
+    for (const [name, [first, second, left]] of Object.entries(CALLED_TWICE))
+      it(`counts as it ran in two versions that ${name}`, async () => {
         await charge(first);
         await chargeAgain(second);
         const warnings = await dryWarnings(true);
         const migrationWarnings = await migrate({ order: flow(...ORDER, call('thank')) });
         const later = await dryWarnings(true);
         await cancel({});
-        assert.deepEqual(namedIn(warnings), [left, doubtful]);
+        assert.deepEqual(namedIn(warnings), [left, undefined]);
         assert.deepEqual([migrationWarnings, later], [undefined, warnings]);
       });
 
@@ -145,7 +141,7 @@ for (const target of testDatabases()) {
       await charge(PAYS);
       await deploy('payments', { pay: BARE });
       await work();
-      assert.deepEqual(namedIn((await cancel({})).warnings), [undefined, 'refund']);
+      assert.deepEqual(namedIn((await cancel({})).warnings), ['refund', undefined]);
     });
 
     it('counts as it ran beside another tenant with the same names', async () => {
@@ -208,12 +204,12 @@ for (const target of testDatabases()) {
       assert.match(String(warnings), /^charge in pay has finished .* so refund will not run/);
     });
 
-    for (const [name, [ownFlows, nextFlows, left, doubtful]] of Object.entries(MIGRATED))
+    for (const [name, [ownFlows, nextFlows, left]] of Object.entries(MIGRATED))
       it(`is judged by a cancellation after a migration that ${name}`, async () => {
         await charge(ownFlows.pay === undefined ? PAYS : BARE, ORDER, ownFlows);
         await migrate({ order: flow(...ORDER), ...nextFlows });
         const named = [await dryWarnings(true), (await cancel({})).warnings];
-        for (const warnings of named) assert.deepEqual(namedIn(warnings), [left, doubtful]);
+        for (const warnings of named) assert.deepEqual(namedIn(warnings), [left, undefined]);
       });
 
     for (const [name, cancelBy] of Object.entries({
@@ -236,7 +232,7 @@ for (const target of testDatabases()) {
         assert.match(lines[0], /instance\.undo-steps-left .* will not run: refund/);
       });
 
-    it('is in doubt if the version that has run can no longer be read', async () => {
+    it('is named although the version that has run can no longer be read', async () => {
       const deploymentId = await charge(PAYS);
       await deploy('payments', { pay: BARE });
       await api.engine.database
@@ -245,10 +241,7 @@ for (const target of testDatabases()) {
         .update({ content: Buffer.from('steps: 1') });
       await api.stop();
       api = await start();
-      assert.match(
-        String((await cancel({})).warnings),
-        /may leave .* any in the process that first has called/,
-      );
+      assert.deepEqual(namedIn((await cancel({})).warnings), ['refund', undefined]);
     });
   });
 }

@@ -1,6 +1,8 @@
 /** Cancels with compensation on a real engine, whose database begins with the format of the last release. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { newId } from '../../../base/new-id.ts';
+import { insertOperation } from '../../../engine/store/operations/operations.ts';
 import { Client } from '../../../worker/client/client.ts';
 import { accept } from '../../support/accept.ts';
 import { sutra } from '../../support/command.ts';
@@ -42,7 +44,7 @@ for (const target of postgresqlOnly()) {
     });
     after(() => api.stop().then(() => store.drop()));
 
-    const cancel = (id, body) => api.post(`/sutra/instances/${id}/cancel`, body);
+    const cancel = (id, body = {}) => api.post(`/sutra/instances/${id}/cancel`, body);
 
     async function charged() {
       const { instanceId } = (await api.post('/sutra/processes/order/start', {})).body;
@@ -60,17 +62,20 @@ for (const target of postgresqlOnly()) {
       await api.complete(apology, {});
     }
 
-    it('names the undo steps that it leaves', async () => {
+    it('names the undo steps that it abandons', async () => {
       const id = await charged();
-      const { preview } = (await cancel(id, { compensate: true, dryRun: true })).body;
+      const { preview } = (await cancel(id, { dryRun: true })).body;
       assert.deepEqual(preview.sends, [{ elementId: 'refund', channel: 'work' }]);
-      assert.match((await cancel(id, {})).body.warnings[0], /undo steps.*: refund, apologise$/);
-      assert.equal((await cancel(id, { compensate: true })).body.code, 'SUTRA.CORE.INSTANCE_ENDED');
+      assert.match(
+        (await cancel(id, { abandon: true })).body.warnings[0],
+        /undo steps.*: refund, apologise$/,
+      );
+      assert.equal((await cancel(id)).body.code, 'SUTRA.CORE.INSTANCE_ENDED');
     });
 
-    it('runs them with compensate, and delivers the last message after the end', async () => {
+    it('runs them by default, and delivers the last message after the end', async () => {
       const id = await charged();
-      const answer = await new Client({ baseUrl: api.url }).cancelInstance(id, { compensate: true });
+      const answer = await new Client({ baseUrl: api.url }).cancelInstance(id);
       assert.deepEqual(answer, { instanceId: id, status: 'running' });
       assert.equal((await api.instance(id)).isCancelling, true);
       await assertRefunded(id);
@@ -78,27 +83,79 @@ for (const target of postgresqlOnly()) {
 
     it('runs them in an operation', async () => {
       const id = await charged();
-      const request = { action: 'cancel', filter: {}, onlyApplicable: true, compensate: true };
-      assert.equal((await api.post('/sutra/operations', { ...request, action: 'retry' })).status, 400);
-      assert.equal((await api.post('/sutra/operations', request)).body.compensate, true);
+      const request = { action: 'cancel', filter: {}, onlyApplicable: true };
+      assert.equal((await api.post('/sutra/operations', request)).body.abandon, undefined);
       await eventually(async () => (await api.instance(id)).isCancelling, 'the cancellation');
       await assertRefunded(id);
+    });
+
+    it('takes compensate: true as the default, and refuses what contradicts it', async () => {
+      const id = await charged();
+      const operation = { action: 'cancel', filter: { ids: id } };
+      for (const fields of [{ compensate: false }, { compensate: true, abandon: true }])
+        for (const answer of [
+          await cancel(id, fields),
+          await api.post('/sutra/operations', { ...operation, ...fields }),
+        ]) {
+          assert.equal(answer.status, 400);
+          assert.match(answer.body.detail, /abandon/);
+        }
+      const retry = { action: 'retry', filter: {}, abandon: true };
+      assert.match((await api.post('/sutra/operations', retry)).body.detail, /actions cancel and move/);
+      const command = (...flags) => sutra(['instance', 'cancel', id, ...flags], { ENGINE_URL: api.url });
+      assert.match((await command('--compensate', '--abandon')).stderr, /cannot be used with/);
+      assert.equal((await api.instance(id)).isCancelling, undefined);
+      assert.equal((await command('--compensate')).stdout, `${id}  running\n`);
+      assert.equal((await cancel(id, { compensate: true })).body.status, 'running');
+      await assertRefunded(id);
+    });
+
+    it('abandons by the command, by the client and in an operation, and names the undo steps', async () => {
+      const left = /leaves these undo steps, which will not run: refund, apologise$/m;
+      const command = (...words) =>
+        sutra(['instance', 'cancel', '--abandon', ...words], { ENGINE_URL: api.url });
+      assert.match((await command(await charged())).stderr, left);
+      const answer = await new Client({ baseUrl: api.url }).cancelInstance(await charged(), {
+        abandon: true,
+      });
+      assert.match(answer.warnings.join('\n'), left);
+      const id = await charged();
+      assert.match((await command('--process', 'order')).stderr, left);
+      assert.equal((await api.instance(id)).status, 'terminated');
+      assert.equal((await api.get('/sutra/operations')).body.operations[0].abandon, true);
+    });
+
+    it('keeps the meaning of an operation that release 0.8.0 has stored', async () => {
+      for (const fields of [{}, { compensate: false }]) {
+        const id = await charged();
+        const request = JSON.stringify({ action: 'cancel', filter: { ids: id }, ...fields });
+        const scope = [{ tenant: null, module: null, channels: null }];
+        const operation = { id: newId(), action: 'cancel', request, scope, authority: null, actorName: null };
+        await insertOperation(
+          database,
+          { ...operation, stopWhenFailing: true },
+          { ids: [id], nextCursor: null },
+        );
+        await eventually(async () => (await api.instance(id)).status === 'terminated', 'the cancellation');
+        assert.equal((await api.get(`/sutra/operations/${operation.id}`)).body.abandon, true);
+      }
+    });
+
+    it('ends an instance with nothing to undo at once', async () => {
+      const { instanceId } = (await api.post('/sutra/processes/order/start', {})).body;
+      assert.deepEqual((await cancel(instanceId)).body, { instanceId, status: 'terminated' });
     });
 
     it('names the refund of a flow that has returned, in each dry run and each answer', async () => {
       await api.deploy(shopFiles('shop', '1', {}));
       const [one, other] = [await paid('shop'), await paid('shop')];
       const warnings = ['the cancellation leaves these undo steps, which will not run: refund'];
-      assert.deepEqual(
-        (await cancel(one, { compensate: true, dryRun: true })).body.preview.warnings,
-        warnings,
-      );
-      assert.deepEqual((await cancel(one, { compensate: true })).body.warnings, warnings);
+      assert.deepEqual((await cancel(one, { dryRun: true })).body.preview.warnings, warnings);
+      assert.deepEqual((await cancel(one)).body.warnings, warnings);
       const request = {
         action: 'cancel',
         filter: { processId: 'shop' },
         onlyApplicable: true,
-        compensate: true,
       };
       const { check } = (await api.post('/sutra/operations', { ...request, dryRun: true })).body;
       assert.deepEqual(
@@ -106,7 +163,7 @@ for (const target of postgresqlOnly()) {
         warnings,
       );
       for (const which of [other, '--process shop']) {
-        const line = `instance cancel ${which} --compensate --dry-run`;
+        const line = `instance cancel ${which} --dry-run`;
         const { code, stderr } = await sutra(line.split(' '), { ENGINE_URL: api.url });
         assert.deepEqual([code, stderr.match(/^warning: .*/gm)], [0, [`warning: ${other}: ${warnings[0]}`]]);
       }
@@ -119,7 +176,23 @@ for (const target of postgresqlOnly()) {
       );
     });
 
-    it('and so does a migration that gives the flow inputs', async () => {
+    it('raises an incident for that refund, which outlasts the instance until an operator lets it go', async () => {
+      await api.deploy(shopFiles('booth', '1', {}));
+      const id = await paid('booth');
+      assert.equal((await cancel(id, { compensate: true })).body.status, 'terminated');
+      const open = async () => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;
+      const [{ message }, ...others] = await open();
+      assert.deepEqual(others, []);
+      const [, callId] = message.match(
+        /^the cancellation could not run these undo steps: refund\..* resolve \S+ (\d+) --let-go`$/,
+      );
+      const { status } = await api.post(`/admin/instances/${id}/interrupted-calls/${callId}/resolve`, {
+        action: 'let-go',
+      });
+      assert.deepEqual([status, await open()], [200, []]);
+    });
+
+    it('is warned of by a migration that gives the flow inputs', async () => {
       await api.deploy(shopFiles('store', '1', {}));
       const path = `/admin/instances/${await paid('store')}/migrate`;
       const deploymentId = await api.deploy(shopFiles('store', '2', { inputs: {} }));
@@ -135,13 +208,13 @@ for (const target of postgresqlOnly()) {
       await api.deploy(shopFiles('stall', '1', { inputs: {} }, [{ compensate: 'all' }]));
       const id = await paid('stall');
       const refund = await api.fetchTask('stall');
-      assert.deepEqual((await cancel(id, { compensate: true })).body, { instanceId: id, status: 'running' });
+      assert.deepEqual((await cancel(id)).body, { instanceId: id, status: 'running' });
       await api.complete(refund, {});
       assert.equal((await api.instance(id)).status, 'terminated');
       assert.deepEqual((await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents, []);
     });
 
-    it('doubts the refund if the history is damaged, too large or incomplete, and reads the others', async () => {
+    it('names the refund although the history is damaged, too large or incomplete', async () => {
       await api.deploy(shopFiles('kiosk', '1', {}));
       const harms = [
         `UPDATE history SET entries = '[{'`,
@@ -154,18 +227,17 @@ for (const target of postgresqlOnly()) {
         await sql(store.url, `${harm} WHERE instance_id = '${ids.at(-1)}' AND turn = 2`);
       }
       ids.push(await paid('kiosk'));
-      const answers = await Promise.all(ids.map((id) => cancel(id, { compensate: true })));
+      const answers = await Promise.all(ids.map((id) => cancel(id)));
       assert.deepEqual(
         answers.map(({ body }) => [body.status, body.warnings?.join().replace(/ these.*:/, '')]),
-        [
-          ...harms.map(() => ['terminated', 'the cancellation may leave refund']),
-          ['terminated', 'the cancellation leaves refund'],
-        ],
+        ids.map(() => ['terminated', 'the cancellation leaves refund']),
       );
     });
 
-    it('reads long histories in several commits, and names the refund in each', async () => {
-      await api.deploy(shopFiles('market', '1', {}));
+    it('leaves the reading of long histories to migrations, which do it in several commits', async () => {
+      const note = { set: { isNoted: true }, id: 'note' };
+      const step = { try: [note], id: 'noting', 'on-error': { steps: [] } };
+      await api.deploy(shopFiles('market', '1', {}, [step]));
       const ids = [];
       while (ids.length < 6) ids.push(await paid('market'));
       await sql(
@@ -173,7 +245,12 @@ for (const target of postgresqlOnly()) {
         `WITH aged AS (UPDATE instance SET turn = 8000 WHERE process_id = 'market' RETURNING id)
          INSERT INTO history (instance_id, turn, entries) SELECT id, generate_series(3, 8000), '[]' FROM aged`,
       );
-      const request = { action: 'cancel', filter: { processId: 'market' } };
+      const deploymentId = await api.deploy(
+        shopFiles('market', '2', {}, [
+          { ...step, compensate: [{ call: 'market', id: 'erase', input: 'none' }] },
+        ]),
+      );
+      const request = { action: 'migrate', filter: { processId: 'market' }, deploymentId, accept };
       const { id } = (await api.post('/sutra/operations', request)).body;
       await eventually(
         async () => (await api.get(`/sutra/operations/${id}`)).body.state === 'done',
@@ -181,8 +258,10 @@ for (const target of postgresqlOnly()) {
       );
       const { items } = (await api.get(`/sutra/operations/${id}/items`)).body;
       assert.deepEqual(
-        items.map(({ warnings }) => warnings),
-        ids.map(() => ['the cancellation leaves these undo steps, which will not run: refund']),
+        items.map(({ warnings }) =>
+          /has finished without a record .* erase will not run/.test(warnings.join()),
+        ),
+        ids.map(() => true),
       );
       const [{ count }] = await sql(
         store.url,
@@ -197,7 +276,9 @@ for (const target of postgresqlOnly()) {
       await api.deploy(shopFiles('stand', '1', { inputs: {} }, more));
       const id = await paid('stand');
       const doubts = async () =>
-        (await cancel(id, { dryRun: true })).body.preview.warnings.filter((text) => /may leave/.test(text));
+        (await cancel(id, { abandon: true, dryRun: true })).body.preview.warnings.filter((text) =>
+          /may leave/.test(text),
+        );
       assert.match((await doubts()).join(), /by hand: recall$/);
       for (const task of [await api.fetchTask('stand'), await api.fetchTask('stand')])
         await api.complete(task, {});

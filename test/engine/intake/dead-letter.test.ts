@@ -41,7 +41,7 @@ describe('a refusal of a message is for good', () => {
 
 describe('the reason of a dead letter', () => {
   it('is what the database can store', () => {
-    const { message } = reasonOf(new EngineError('SUTRA.X', `a\u0000b\ud800${'c'.repeat(3_000)}`));
+    const { message } = reasonOf(new EngineError('SUTRA.X', `a\u0000b\ud800${'c'.repeat(3_000)}`), {});
     assert.equal(message.length, 2_000);
     assert.ok(message.startsWith('a\uFFFDb\uFFFDc') && message.isWellFormed());
   });

@@ -203,24 +203,18 @@ for (const target of testDatabases()) {
             { card: withheld, memo: 'pays with 4111', order: { card: withheld, n: 12.5 } },
           ],
           ['sent', 'work-it', { card: withheld, memo: 'pays with 4111', order: { card: withheld, n: 12.5 } }],
-          ['messageReceived', 'work-it', { price: 2500, card: withheld }],
+          ['messageReceived', 'work-it', withheld],
           ['variablesSet', 'ask', { note: 'n', card: withheld }],
           [
             'sent',
             'tell',
-            {
-              card: withheld,
-              memo: 'pays with 4111',
-              order: { card: withheld, n: 12.5 },
-              price: 2500,
-              note: 'n',
-            },
+            { memo: 'pays with 4111', order: { card: withheld, n: 12.5 }, note: 'n', ...withheld },
           ],
         ],
       );
     });
 
-    it('withholds what goes to a sensitive variable, comes from one, or shows its value or key', async () => {
+    it('withholds what goes to a sensitive variable, comes from one, or answers a request that held one', async () => {
       const id = await startAt('secrets', { card: '4111-1111' });
       const task = await engine.fetchTask('work');
       await engine.complete(task, { echo: 'was 4111-1111', number: 1 });
@@ -229,7 +223,7 @@ for (const target of testDatabases()) {
         entries.map(({ detail }) => [detail['payload'], detail['isDedupKeyWithheld'] ?? false]),
         [
           [{ withheld: 'card' }, true],
-          [{ number: { withheld: 'number' }, open: 1 }, false],
+          [{ number: { withheld: 'card' }, open: 1 }, false],
           [{ withheld: 'card' }, false],
         ],
       );

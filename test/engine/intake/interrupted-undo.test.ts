@@ -20,7 +20,8 @@ for (const target of testDatabases()) {
     async function interruptRefund() {
       await api.deploy({
         'package.yaml': `labels: { tenant: test, module: main, version: '1' }`,
-        'channels.yaml': 'channels: [{ name: charge, transport: pull }, { name: refund, transport: pull }]',
+        'channels.yaml':
+          'channels: [{ name: charge, transport: pull }, { name: refund, transport: pull, task: { effect: harmless } }]',
         'flows/order.yaml': JSON.stringify({ steps }),
       });
       const { instanceId: id } = (await api.post('/sutra/processes/order/start', {})).body;

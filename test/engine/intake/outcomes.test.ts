@@ -29,7 +29,7 @@ function files(peerUrl: string): Record<string, string> {
       `  - { name: peer, transport: http, bind: "${peerUrl}" }`,
       '  - { name: inner, transport: local }',
       '  - { name: work, transport: pull }',
-      '  - { name: notes, transport: pull }',
+      '  - { name: notes, transport: pull, task: { effect: harmless } }',
       '  - { name: checked, transport: pull, codec: "urn:result" }',
     ].join('\n'),
     files: {

@@ -137,7 +137,7 @@ for (const target of testDatabases()) {
     it('notes a callback that no call waits for any more in the history', async () => {
       const id = await start('loop');
       const [{ key }] = await requestsOf(id, 3);
-      await engine.post(`/sutra/instances/${id}/cancel`, {});
+      await engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
       await callBack(key);
       const { entries } = (await engine.get(`/sutra/instances/${id}/history`)).body;
       assert.equal(entries.find(({ event }) => event === 'resultDropped').detail.idempotencyKey, key);

@@ -30,10 +30,11 @@ for (const target of testDatabases()) {
     before(async () => {
       api = await TestEngine.start({ database: await target.open() });
     });
-    afterEach(() => api.post(`/sutra/instances/${id}/cancel`, {}));
+    afterEach(() => api.post(`/sutra/instances/${id}/cancel`, { abandon: true }));
     after(() => api.stop());
 
-    const deploy = (step) => api.deploy(sagaFiles([step, { end: 'done', id: 'done' }], ++version));
+    const deploy = (step, files = {}) =>
+      api.deploy({ ...sagaFiles([step, { end: 'done', id: 'done' }], ++version), ...files });
     const incidents = async () => (await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents;
     const command = async (name, body = {}) => {
       const area = /^(cancel|variables|timers)/.test(name) ? 'sutra' : 'admin';
@@ -51,16 +52,16 @@ for (const target of testDatabases()) {
       return task;
     }
 
-    async function charge(step) {
-      await deploy(step);
+    async function charge(step, files) {
+      await deploy(step, files);
       id = (await api.post('/sutra/processes/order/start', {})).body.instanceId;
       await answer();
       await answer();
     }
 
     /** Returns the task of the refund. */
-    async function stick(step, how = 'has failed') {
-      await charge(step);
+    async function stick(step, how = 'has failed', files = {}) {
+      await charge(step, files);
       await answer('bpmn-error', { errorCode: 'LOST' });
       return how && answer(...REPORTS[how]);
     }
@@ -68,7 +69,7 @@ for (const target of testDatabases()) {
     for (const how of Object.keys(REPORTS)) {
       for (const [name, interrupt] of Object.entries({
         'a deadline': timeIsUp,
-        'a cancellation': () => command('cancel'),
+        'an abandonment': () => command('cancel', { abandon: true }),
         'a move out of the saga': () => move('in-time', 'done'),
       })) {
         it(`that ${how} keeps an incident after ${name}, which names the steps that never ran`, async () => {
@@ -137,7 +138,9 @@ for (const target of testDatabases()) {
     });
 
     it('does not name the steps that the deadline goes on to undo, and cannot be undone itself', async () => {
-      await stick(inTime(ORDER, [undoAll('rest')]));
+      await stick(inTime(ORDER, [undoAll('rest')]), 'has failed', {
+        'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: idempotent } }]',
+      });
       await timeIsUp();
       const [{ message, callNumber }] = await incidents();
       assert.match(message, /failed with SUTRA.BPMN_ERROR.UNCAUGHT.*because of it: apologise$/);
@@ -164,11 +167,11 @@ for (const target of testDatabases()) {
       assert.deepEqual((await answer()).body, { id: 'P-2' });
     });
 
-    it('keeps an incident when its instance is blocked and then cancelled', async () => {
+    it('keeps an incident when its instance is blocked and then abandoned', async () => {
       await stick(ORDER);
       await command('block', { reason: 'fraud' });
       assert.equal((await api.instance(id)).failure.code, 'SUTRA.CORE.BLOCKED');
-      await command('cancel');
+      await command('cancel', { abandon: true });
       assert.match((await incidents())[0].message, /^refund .*apologise, release$/);
     });
 

@@ -304,7 +304,7 @@ for (const target of testDatabases()) {
         const { id } = await exhaust(engine, `${module}@1`);
         await replay(id, RISK);
         await exhaust(engine, `${module}@1`, 'card 4111-1111 refused');
-        assert.equal((await preview(id)).lastError, 'card [withheld] refused');
+        assert.match((await preview(id)).lastError, /^\[withheld\] \(it may tell the sensitive card;/);
 
         await engine.deploy(shop(module, '2'));
         assert.equal((await replay(id, upgrade('1', '2'))).status, 200);
@@ -314,8 +314,8 @@ for (const target of testDatabases()) {
         const upgraded = await engine.fetchTask(`${module}@2`);
         assert.equal((await engine.complete(upgraded, { v1: true })).status, 422);
         assert.equal((await engine.complete(upgraded, { v2: true })).status, 200);
-        const { status, variables, deploymentId } = await engine.instance(instanceId);
-        assert.deepEqual([status, variables.answer.v2, deploymentId], ['completed', true, old]);
+        const { status, hiddenBy, deploymentId } = await engine.instance(instanceId);
+        assert.deepEqual([status, hiddenBy.answer, deploymentId], ['completed', 'card', old]);
         const { entries } = (await engine.get(`/sutra/instances/${instanceId}/history`)).body;
         assert.deepEqual(
           entries

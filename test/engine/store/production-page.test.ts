@@ -145,7 +145,6 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       assert.deepEqual(remedies, [`GRANT DELETE, INSERT, SELECT, UPDATE ON ${lacking} TO sutra_app;`]);
       const own = await db(app(), 'status');
       assert.deepEqual([own.code, own.stdout.match(/GRANT .*/g)], [0, remedies], own.stderr);
-      assert.match(own.stdout, /^warning .* may not read the table old_text/m);
       assert.match(own.stdout, /^warning .* triggers .* split .*permission denied/m);
       await sql(owner(), ...remedies);
       assert.doesNotMatch((await db(app(), 'status')).stdout, /permission denied/);

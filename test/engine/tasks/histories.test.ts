@@ -32,6 +32,7 @@ class Model {
   retries = RETRIES;
   /** Each has the report that ended it, if one did. */
   locks = [];
+  hasLateSuccess = false;
 
   constructor(terms) {
     this.terms = terms;
@@ -41,7 +42,13 @@ class Model {
     return this.state === 'done' || this.state === 'withdrawn';
   }
 
+  /** A guarded call that succeeds after its instance was abandoned raises an incident too. */
+  get needsPerson() {
+    return this.state === 'terminal' || (this.hasLateSuccess && 'effect' in TERMS[this.terms]);
+  }
+
   call(lock, name) {
+    if (this.state === 'withdrawn' && CALLS[name][0] === 'complete') this.hasLateSuccess = true;
     const repeated = name in REPORTS ? this.#repeated(lock, name) : null;
     if (repeated !== null) return repeated;
     if (this.state !== 'locked' || lock !== this.locks.at(-1)) return this.#refusal(CODES[this.state]);
@@ -122,7 +129,7 @@ async function play(stage, model, { name, age }, id) {
     assert.equal(status === 200, model.state === 'terminal');
     if (status === 200) [model.state, model.retries] = ['open', RETRIES];
   } else if (name === 'cancel') {
-    await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+    await stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
     model.cancel();
   }
 }
@@ -147,10 +154,10 @@ for (const target of anyDatabase()) {
                 if (step.name === 'take') await take(stage, model, step.age === 0 ? 'one' : 'two');
                 else await play(stage, model, step, id);
               }
-              assert.equal((await here.incidents(id)).length, model.state === 'terminal' ? 1 : 0);
+              assert.equal((await here.incidents(id)).length, model.needsPerson ? 1 : 0);
               assert.equal((await here.status(id)) === 'completed', model.state === 'done');
             } finally {
-              await scene.a.post(`/sutra/instances/${id}/cancel`, {});
+              await scene.a.post(`/sutra/instances/${id}/cancel`, { abandon: true });
             }
           },
         );

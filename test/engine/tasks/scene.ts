@@ -55,7 +55,7 @@ export function everyDoor(target, { env = {}, registered } = {}) {
 async function start(stage, terms) {
   if (terms !== 'step') {
     const id = await stage.start();
-    return () => stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+    return () => stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
   }
   const run = await TestRun.create(stage.engine, { tenant: 'acme', module: stage.module });
   await run.add(stage.channel(JOB));

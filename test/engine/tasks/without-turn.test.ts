@@ -55,7 +55,7 @@ for (const target of testDatabases()) {
         [
           [2, false, 500],
           [9, false, 10_000],
-          [0, true, 10_000],
+          [0, true, 0],
         ],
       );
       const rows = await query(
@@ -66,7 +66,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(rows, [
         { id: first, state: 'open', error: 'first', details: 'why', owner: null, late: false },
         { id: second, state: 'open', error: 'second', details: null, owner: null, late: true },
-        { id: third, state: 'failed', error: 'third', details: null, owner: null, late: true },
+        { id: third, state: 'failed', error: 'third', details: null, owner: null, late: false },
       ]);
       const incidents = await query(real, 'SELECT subject_id AS id, message FROM incident');
       assert.deepEqual(incidents, [{ id: third, message: 'third' }]);

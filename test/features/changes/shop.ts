@@ -160,7 +160,7 @@ export class Shop {
   async cancelAll() {
     for (const status of ['running', 'failed'])
       for (const { id } of await this.instances(`status=${status}`))
-        await this.engine.post(`/sutra/instances/${id}/cancel`, {});
+        await this.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
   }
 
   /** Setting a schedule checks its input as each of its times does. */

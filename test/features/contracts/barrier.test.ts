@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
-import { KEPT_LOCK } from '../../support/locks.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
 import { codeOf, Stage, stages } from './stage.ts';
 
 const SUSPENDS = { effect: 'once', 'on-terminal': 'suspend' };
@@ -78,7 +78,7 @@ for (const target of testDatabases()) {
       const [a, b] = [await stage.take(), await stage.take('b')];
       await stage.fail(a, 'unknown');
       assert.equal(codeOf(await stage.complete(b, 'in time')), '200 COMPLETED');
-      await eventually(() => Date.now() > Date.parse(b.deadline));
+      await eventually(() => Date.now() > Date.parse(b.createdAt) + KEPT_LOCK_MS);
       await stage.admin(a, 'resolve', { result: {} });
       assert.deepEqual([await stage.status(id), (await stage.variables(id)).b], ['completed', 'in time']);
     });
@@ -197,13 +197,13 @@ for (const target of testDatabases()) {
       );
     });
 
-    it('drops kept results when the instance is cancelled; their receipts stand', async () => {
+    it('drops kept results when the instance is abandoned; their receipts stand', async () => {
       const stage = await deploy({ a: SUSPENDS, b: SAFE }, [{ parallel: [[call('a')], [call('b')]] }]);
       const id = await stage.start();
       const [a, b] = [await stage.take(), await stage.take('b')];
       await stage.fail(a, 'unknown');
       const kept = await stage.complete(b);
-      await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+      await stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
       assert.deepEqual([await stage.status(id), await stage.incidents(id)], ['terminated', []]);
       assert.deepEqual((await stage.complete(b)).body, kept.body);
     });

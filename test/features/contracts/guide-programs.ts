@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Worker } from '../../../worker/index.ts';
+import { RetryableError, Worker } from '../../../worker/index.ts';
 import { eventually } from '../../support/eventually.ts';
 import { Saga } from './saga.ts';
 
@@ -60,7 +60,10 @@ export const GUIDE_PROGRAMS = [
   {
     advice: 'stop, undo what you can, and throw',
     ...cancelledOrder,
-    pay: (scene, context) => undoesItself(scene, context).then(() => Promise.reject(new Error('refunded'))),
+    pay: (scene, context) =>
+      undoesItself(scene, context).then(() =>
+        Promise.reject(new RetryableError('refunded', { outcome: 'failed' })),
+      ),
     needsNoOperator: true,
   },
   {

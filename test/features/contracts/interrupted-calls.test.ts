@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { Worker } from '../../../worker/index.ts';
+import { RetryableError, Worker } from '../../../worker/index.ts';
 import { sutraOrThrow } from '../../support/command.ts';
 import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
@@ -74,7 +74,7 @@ for (const target of testDatabases()) {
     });
 
     for (const [name, report] of Object.entries({
-      'a failure': (run, task) => run.call(task, 'failure', { errorMessage: 'no', retryTimeout: 'PT0S' }),
+      'a failure': (run, task) => run.fail(task, 'failed'),
       'a BPMN error': (run, task) => run.call(task, 'bpmn-error', DECLINE),
       'a result for which the call throws': (run, task) => run.complete(task, { id: 'none' }),
     })) {
@@ -151,7 +151,7 @@ for (const target of testDatabases()) {
       );
     });
 
-    it('goes on after a race without waiting, and keeps the result of the loser from the variables', async () => {
+    it('goes on to a harmless call after a race without waiting, and keeps the result of the loser from the variables', async () => {
       const run = await begin([
         { parallel: { any: [[pay()], [{ call: '$other' }]] } },
         { call: '$other', id: 'next' },
@@ -174,7 +174,7 @@ for (const target of testDatabases()) {
         const run = await begin([saga(step)]);
         const task = await run.take('pay');
         await run.interrupt();
-        if (isCancelled) await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+        if (isCancelled) await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
         assert.equal(await run.status(run.id), isCancelled ? 'terminated' : 'completed');
         assert.deepEqual(
           [codeOf(await run.complete(task)), codeOf(await run.complete(task))],
@@ -208,7 +208,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await run.events(), ['resultDropped']);
     });
 
-    it('migrates an instance only after the awaited report, and then undoes the call', async () => {
+    it('migrates an instance only after the awaited report, and after the call is undone', async () => {
       const run = await begin([
         { parallel: { any: [[pay()], [{ call: '$other' }]] } },
         { call: '$beside' },
@@ -218,9 +218,12 @@ for (const target of testDatabases()) {
       await run.complete(await run.take('other'));
       assert.match(JSON.stringify((await run.migrate()).body), /pay was interrupted/);
       await run.complete(task, { id: 'late' });
+      assert.match(JSON.stringify((await run.migrate()).body), /its undo steps must finish first/);
+      const undo = await run.take('undo');
+      await run.complete(undo);
       assert.equal((await run.migrate()).status, 200);
       await run.complete(await run.take('beside'));
-      assert.deepEqual(await run.undoAll(), ['late']);
+      assert.deepEqual([undo.body.id, await run.undoAll()], ['late', []]);
     });
 
     it('undoes the runs of a wide loop that had finished or were under way, and no others', async () => {
@@ -277,7 +280,7 @@ for (const target of testDatabases()) {
       await run.fail(await run.take('pay'), 'failed');
       await run.interrupt();
       assert.deepEqual(await run.incidents(run.id), UNKNOWN);
-      await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+      await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
       assert.deepEqual(await run.incidents(run.id), []);
     });
 
@@ -320,7 +323,9 @@ for (const target of testDatabases()) {
           contexts.push(context);
           await once(context.signal, 'abort');
           if (body.item === 'a') return { id: 'a' };
-          throw body.item === 'b' ? new Error('the bank refuses') : context.signal.reason;
+          throw body.item === 'b'
+            ? new RetryableError('the bank refuses', { outcome: 'failed' })
+            : context.signal.reason;
         };
         const channels = { [run.channel('pay')]: handler };
         const worker = new Worker({
@@ -402,6 +407,8 @@ for (const target of testDatabases()) {
       async function interruptRequest(call, ...laterSteps) {
         const run = await begin([saga(call), ...laterSteps], {
           url: `http://127.0.0.1:${bank.address().port}/`,
+          // Only an unguarded call drops its late response.
+          effect: call.compensate === undefined ? 'harmless' : undefined,
         });
         await eventually(() => requests.length === 1);
         await run.interrupt();

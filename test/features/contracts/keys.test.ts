@@ -57,11 +57,11 @@ describe('the keys of a contract', () => {
     assert.deepEqual(findingsOf({ input: 'urn:in' }, undefined, schemas), ['error SCHEMA_UNKNOWN']);
   });
 
-  it('refuses a retry of a call with effect once, and warns of its timeout', () => {
+  it('refuses a retry of a call with effect once, and takes its timeout', () => {
     const timed = { call: 'pay', timeout: 'PT1H' };
     const retried = { ...timed, retry: { 'max-attempts': 2 } };
     assert.deepEqual(findingsOf({ effect: 'once' }, retried), ['error CONTRACT_CONTRADICTED']);
-    assert.deepEqual(findingsOf({ effect: 'once' }, timed), ['warning TIMEOUT_HIDES_OUTCOME']);
+    assert.deepEqual(findingsOf({ effect: 'once' }, timed), []);
     assert.deepEqual(findingsOf({ effect: 'idempotent' }, retried), []);
   });
 

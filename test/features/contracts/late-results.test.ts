@@ -36,7 +36,7 @@ async function loseRace(run) {
 }
 
 function cancel({ engine, id }) {
-  return engine.post(`/sutra/instances/${id}/cancel`, {});
+  return engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
 }
 
 /** An instance waits for the loser of its race, so only an operator can end it before that has reported. */
@@ -95,25 +95,26 @@ for (const target of testDatabases()) {
       const task = await loseRace(run);
       await run.complete(task, { id: 'loser' });
       assert.deepEqual(await run.incidents(run.id), []);
+      const undo = await run.take('undo');
       await cancel(run);
       const { status, interruptedCalls } = await engine.instance(run.id);
       assert.deepEqual([status, interruptedCalls.map((call) => call.isPastUndoing)], ['terminated', [true]]);
       const { message, path } = await incidentOf(run);
-      assert.ok(message.includes(task.idempotencyKey), message);
+      assert.ok(message.includes(undo.idempotencyKey), message);
       assert.equal(
-        codeOf(await run.resolve(task, { action: 'undo', result: {} })),
+        codeOf(await run.resolve(undo, { action: 'undo', result: {} })),
         '409 CORE.CALL_NOT_RESOLVABLE',
       );
       await engine.post(path, { ...LET_GO, dryRun: true });
       assert.deepEqual(await run.incidents(run.id), UNKNOWN);
       assert.equal(
-        codeOf(await run.resolve(task, { ...LET_GO, reason: 'refunded by hand' })),
+        codeOf(await run.resolve(undo, { ...LET_GO, reason: 'refunded by hand' })),
         '200 terminated',
       );
       assert.deepEqual(await run.incidents(run.id), []);
       assert.match(
         JSON.stringify((await engine.get(`/sutra/instances/${run.id}/history`)).body),
-        /notUndone.*refunded by hand/,
+        /lateSuccess.*refunded by hand/,
       );
       assert.equal(codeOf(await engine.post(path, LET_GO)), '409 CORE.INSTANCE_ENDED');
     });
@@ -203,7 +204,7 @@ for (const target of testDatabases()) {
 
     for (const [failure, events, incidents] of [
       [{ outcome: 'failed' }, [], []],
-      [{}, ['undoSkipped'], []],
+      [{}, ['outcomeUnknown'], UNKNOWN],
       [{ doubt: 'unanswered', outcome: 'not_started' }, [], []],
       [{ doubt: 'unanswered' }, ['outcomeUnknown'], UNKNOWN],
     ] as const) {
@@ -213,28 +214,16 @@ for (const target of testDatabases()) {
         await run.fail(await run.take('pay'), 'failed');
         await run.interrupt();
         assert.deepEqual([await run.events(), await run.incidents(run.id)], [events, incidents]);
-        const logged = engine.log.lines.filter(
-          (line) => line.includes('call.undo-skipped') && line.includes(run.id),
-        );
-        assert.equal(logged.length, events[0] === 'undoSkipped' ? 1 : 0);
-        for (const line of logged) assert.match(line, /by hand.*send outcome/);
       });
     }
 
-    it('notes a late failure that does not say what became of its work', async () => {
+    it('asks a person about a late failure that does not say what became of its work', async () => {
       const run = await begin([saga(pay())]);
       const task = await run.take('pay');
       await run.interrupt();
       await run.fail(task, undefined);
-      assert.deepEqual(
-        [await run.undoAll(), await run.events()],
-        [[], ['reportAwaited', 'lateFailure', 'undoSkipped']],
-      );
-      assert.ok(
-        engine.log.lines.some(
-          (line) => line.includes('call.undo-skipped') && line.includes(task.idempotencyKey),
-        ),
-      );
+      await eventually(async () => (await run.incidents(run.id)).length > 0);
+      assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [UNKNOWN, []]);
     });
 
     describe('of a call that no compensate step undoes', () => {
@@ -275,11 +264,12 @@ for (const target of testDatabases()) {
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
       });
 
-      it('migrates an instance that undoes a late success at its end', async () => {
+      it('refuses to migrate an instance that undoes a late success at its end', async () => {
         const run = await begin(guarded(race()));
         await run.complete(await loseRace(run), { id: 'loser' });
         const { status, body } = await run.migrate();
-        assert.equal(status, 200, JSON.stringify(body));
+        assert.equal(status, 409);
+        assert.match(body.detail, /pay was interrupted, and its undo steps must finish first/);
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
       });
 
@@ -308,14 +298,19 @@ for (const target of testDatabases()) {
           assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
         });
 
-        it('keeps the success over a migration, and undoes it at the end', async () => {
+        it('undoes a late success at once, and can be migrated only after that', async () => {
           const run = await interrupted(BESIDE);
           await run.complete(await loseRace(run), { id: '-1' });
+          assert.equal((await run.migrate()).status, 409);
+          const undo = await run.take('undo');
+          await run.complete(undo);
           const { status, body } = await run.migrate();
           assert.equal(status, 200, JSON.stringify(body));
-          assert.deepEqual(await run.poll('undo'), []);
           await run.complete(await run.take('beside'));
-          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
+          assert.deepEqual(
+            [undo.body.id, await run.undoAll(), await run.incidents(run.id)],
+            ['child-1', [], []],
+          );
         });
 
         it('forgets the flow when its call has failed', async () => {
@@ -348,7 +343,7 @@ for (const target of testDatabases()) {
         it('tells a person of the success if an operator cancels the instance', async () => {
           const run = await interrupted(BESIDE);
           await run.complete(await loseRace(run), { id: '-1' });
-          await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+          await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
           assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['terminated', UNKNOWN]);
         });
       });
@@ -373,7 +368,7 @@ for (const target of testDatabases()) {
       it('tells a person of a success that comes after an operator has cancelled the instance', async () => {
         const run = await begin(guarded(race()));
         const task = await loseRace(run);
-        await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+        await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
         assert.deepEqual(
           [codeOf(await run.complete(task)), await run.incidents(run.id)],
           ['200 IGNORED', UNKNOWN],
@@ -417,6 +412,6 @@ for (const target of testDatabases()) {
     await eventually(async () => (await engine.get(`/sutra/instances/${run.id}`)).status === 404);
     const { body } = await engine.get(`/sutra/instances/${run.id}/history`);
     const entry = body.entries.find(({ detail }) => detail.command === 'resolveCall');
-    assert.equal(entry.detail.reason, 'refunded [withheld] by hand');
+    assert.match(entry.detail.reason, /^\[withheld\] \(it may tell/);
   });
 }

@@ -26,6 +26,8 @@ class Model {
   /** open, terminal, done, withdrawn or blocked. */
   task = 'open';
   isBlocked = false;
+  /** A result for the guarded call has come after its instance was abandoned, which raises an incident. */
+  hasLateResult = false;
   retries = RETRIES;
   locks = [];
   /** The live lock, which a withdrawal leaves here. */
@@ -58,6 +60,19 @@ class Model {
   }
 
   report(lock, kind) {
+    const late = [
+      'ignored',
+      'WITHDRAWN',
+      'COMPLETION_CONFLICT',
+      ...(lock.receipt === null ? ['rejected'] : []),
+    ];
+    const answer = this.#report(lock, kind);
+    this.hasLateResult ||=
+      this.task === 'withdrawn' && REPORTS[kind][0] === 'complete' && late.includes(answer);
+    return answer;
+  }
+
+  #report(lock, kind) {
     const { receipt } = lock;
     if (receipt?.status === 'rejected') return 'rejected';
     if (this.isBlocked) return receipt === null ? 'BLOCKED' : `${receipt.status} unavailable`;
@@ -179,7 +194,8 @@ async function run(deploy, contract, steps) {
     },
     rearm: async () => check(await stage.admin(task, 'retries', { retries: RETRIES }), model.repair('open')),
     resolve: async () => check(await stage.admin(task, 'resolve', { result: {} }), model.repair('done')),
-    cancel: async () => check(await engine.post(`/sutra/instances/${id}/cancel`, {}), model.cancel()),
+    cancel: async () =>
+      check(await engine.post(`/sutra/instances/${id}/cancel`, { abandon: true }), model.cancel()),
     block: async () => {
       check(await engine.post(`/admin/instances/${id}/block`, { reason: 'test' }), 'ok');
       model.block();
@@ -192,7 +208,10 @@ async function run(deploy, contract, steps) {
   }
   const attempts = (await stage.attempts(id)).map(({ status }) => status);
   assert.deepEqual([await stage.status(id), attempts], [model.status, model.attempts]);
-  assert.equal((await stage.incidents(id)).length > 0, model.task === 'terminal' || model.task === 'blocked');
+  assert.equal(
+    (await stage.incidents(id)).length > 0,
+    model.task === 'terminal' || model.task === 'blocked' || model.hasLateResult,
+  );
   return [...answers, ...attempts];
 }
 

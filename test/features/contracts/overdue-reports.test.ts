@@ -69,7 +69,7 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
 
   it('leaves no incident when its instance is cancelled', async () => {
     const { run } = await outlast();
-    await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+    await engine.post(`/sutra/instances/${run.id}/cancel`, { abandon: true });
     assert.deepEqual(await run.incidents(run.id), []);
   });
 });

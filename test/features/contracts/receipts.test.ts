@@ -6,6 +6,7 @@ import { passTime } from '../../support/locks.ts';
 import { codeOf, OUTPUT_SCHEMA, stages } from './stage.ts';
 
 const SAFE = { effect: 'idempotent' };
+const HARMLESS = { effect: 'harmless' };
 const CONFLICT = '409 EXTERNAL_TASK.COMPLETION_CONFLICT';
 const WITHDRAWN = '409 EXTERNAL_TASK.WITHDRAWN';
 const BLOCKED = '409 EXTERNAL_TASK.BLOCKED';
@@ -18,7 +19,7 @@ for (const target of testDatabases()) {
 
     /** `a` has failed its branch, which has revoked the lock of `b`. */
     async function revoked() {
-      const stage = await deploy({ a: SAFE, b: SAFE }, BRANCHES, { out: OUTPUT_SCHEMA });
+      const stage = await deploy({ a: SAFE, b: HARMLESS }, BRANCHES, { out: OUTPUT_SCHEMA });
       const id = await stage.start();
       const [a, b] = [await stage.take(), await stage.take('b')];
       await stage.call(a, 'bpmn-error', { errorCode: 'NO' });
@@ -122,7 +123,7 @@ for (const target of testDatabases()) {
       const id = await stage.start();
       const task = await stage.take();
       const [, answer] = await Promise.all([
-        stage.engine.post(`/sutra/instances/${id}/cancel`, {}),
+        stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true }),
         stage.complete(task),
       ]);
       assert.match(codeOf(answer), /^200 (IGNORED|COMPLETED)$/);
@@ -134,7 +135,7 @@ for (const target of testDatabases()) {
       const earlier = await stage.take();
       await stage.call(earlier, 'unlock');
       const [expired, plain] = [await stage.take(), await stage.take('b')];
-      await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+      await stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
       assert.equal(codeOf(await stage.complete(earlier)), WITHDRAWN);
       assert.equal(codeOf(await stage.complete(plain)), '200 IGNORED');
       await passTime(stage.engine, id, 'PT5M');
@@ -145,7 +146,7 @@ for (const target of testDatabases()) {
       const steps = [
         { parallel: { any: [[{ call: '$a' }], [{ call: '$b' }, { wait: { timer: 'PT0.001S' } }]] } },
       ];
-      const stage = await deploy({ a: SAFE, b: null }, steps);
+      const stage = await deploy({ a: HARMLESS, b: HARMLESS }, steps);
       const id = await stage.start();
       const task = await stage.take();
       await stage.complete(await stage.take('b'));
@@ -241,7 +242,10 @@ for (const target of testDatabases()) {
       };
       for (const [path, body] of Object.entries(commands))
         assert.equal(codeOf(await stage.engine.post(path, body)), '409 CORE.BLOCKED', path);
-      assert.equal((await stage.engine.post(`/sutra/instances/${id}/cancel`, {})).body.status, 'terminated');
+      assert.equal(
+        (await stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true })).body.status,
+        'terminated',
+      );
       assert.equal(codeOf(await stage.complete(tasks[0])), BLOCKED);
       assert.deepEqual([await stage.attempts(id), await stage.incidents(id)], [[], []]);
     });
@@ -285,7 +289,7 @@ for (const target of testDatabases()) {
       const stage = await deploy({ a: SAFE, b: SAFE }, [BOTH]);
       const id = await stage.start();
       const [a, b] = [await stage.take(), await stage.take('b')];
-      await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
+      await stage.engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
       await stage.complete(a);
       assert.equal((await block(stage, id)).status, 200);
       const { status, unavailable } = (await stage.complete(a, { changed: true })).body.receipt;

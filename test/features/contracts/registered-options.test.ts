@@ -44,8 +44,11 @@ describe('a registered function', () => {
   }
 
   it('is aborted at the timeout of its call, whose handler then runs', async () => {
-    await run(`{ try: [{ call: "registered:hang", timeout: PT2S }],
-      on-error: { code: SUTRA.CALL.TIMEOUT, steps: [{ call: "registered:note" }] } }`);
+    await run(
+      `{ try: [{ call: "registered:hang", timeout: PT2S }],
+      on-error: { code: SUTRA.CALL.TIMEOUT, steps: [{ call: "registered:note" }] } }`,
+      'defaults: { task: { effect: harmless } }',
+    );
     await eventually(() => seen.length === 2);
     assert.deepEqual(seen.splice(0).toSorted(), ['aborted', 'handled']);
   });

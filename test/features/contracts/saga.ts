@@ -24,24 +24,18 @@ export const saga = (step) => ({
   'on-error': { steps: [ALL] },
 });
 
-const EVENTS = new Set([
-  'reportAwaited',
-  'lateSuccess',
-  'lateFailure',
-  'outcomeUnknown',
-  'undoSkipped',
-  'resultDropped',
-]);
+const EVENTS = new Set(['reportAwaited', 'lateSuccess', 'lateFailure', 'outcomeUnknown', 'resultDropped']);
+const HARMLESS = { effect: 'harmless' };
 let sagaCount = 0;
 
 export class Saga extends Stage {
-  /** With `url`, the payment is a request over HTTP. `child` has the steps of a flow of that name. */
-  static async begin(engine, steps, { task = null, url, child } = {}) {
+  /** With `url`, the payment is a request over HTTP, with that `effect`. `child` has the steps of a flow of that name. */
+  static async begin(engine, steps, { task = null, url, effect, child } = {}) {
     const run = new this(engine, `saga${(sagaCount += 1)}`);
-    const files = run.files({ pay: task, undo: null, other: null, beside: null }, steps);
+    const files = run.files({ pay: task, undo: null, other: HARMLESS, beside: HARMLESS }, steps);
     const { channels } = JSON.parse(files['channels.yaml']);
     if (url) {
-      channels[1] = { name: run.channel('pay'), transport: 'http', bind: url };
+      channels[1] = { name: run.channel('pay'), transport: 'http', bind: url, effect };
       channels.push({
         name: run.channel('answers'),
         transport: 'http',

@@ -72,7 +72,7 @@ for (const target of testDatabases()) {
         return [(await rows('task_attempt')).length, (await rows('policy_block')).length];
       };
       assert.deepEqual(await left(0), [1, 1]);
-      await engine.post(`/sutra/instances/${id}/cancel`, {});
+      await engine.post(`/sutra/instances/${id}/cancel`, { abandon: true });
       await purgeInstances(database, 0, 100);
       assert.deepEqual(
         [await left(60_000), await left(0), await left(0)],

@@ -1,16 +1,14 @@
-/** Every kind of worker tells a saga the same about a handler that was stopped, or whose request got no answer. */
+/** Every kind of worker tells a saga the same about a handler that was stopped, or that has failed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { isUnanswered } from '../../../worker/attempt/unanswered.ts';
-import { Worker } from '../../../worker/index.ts';
+import { RetryableError, Worker } from '../../../worker/index.ts';
 import { hasPython } from '../../python/python.ts';
 import { PythonWorker } from '../../python/remote-worker.ts';
 import { anyDatabase } from '../../support/database.ts';
-import { freePort, sutraCommand } from '../../support/engine-process.ts';
+import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
@@ -98,10 +96,10 @@ describe('the workers of an interrupted saga', () => {
       assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['slow'], []]);
     });
 
-    it(`tells a timeout of ${name} from an ordinary exception`, async (t) => {
+    it(`takes an exception of ${name} for an unknown outcome, unless it states another`, async (t) => {
       const cases: [Error, string[]][] = [
-        [new DOMException('the bank is slow', 'TimeoutError'), UNKNOWN],
-        [new Error('a bug'), []],
+        [new Error('a bug'), UNKNOWN],
+        [new RetryableError('the bank is closed', { outcome: 'not_started' }), []],
       ];
       for (const [error, incidents] of cases) {
         const run = await begin(t, beside, () => Promise.reject(error));
@@ -164,19 +162,4 @@ describe('the workers of an interrupted saga', () => {
     await run.interrupt();
     assert.deepEqual(await run.incidents(run.id), UNKNOWN);
   });
-});
-
-it('knows the errors of a request that has left from those of one that has not', async (t) => {
-  const bank = createServer((request) => request.url === '/broken' && request.socket.destroy());
-  await once(bank.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => bank.close().closeAllConnections());
-  const { port } = bank.address();
-  const errorOf = (url, options?) => fetch(url, options).catch((error: unknown) => error);
-  const errors = [
-    await errorOf(`http://127.0.0.1:${port}/broken`),
-    await errorOf(`http://127.0.0.1:${port}/slow`, { signal: AbortSignal.timeout(20) }),
-    await errorOf(`http://127.0.0.1:${await freePort()}/`),
-    new TypeError('a bug'),
-  ];
-  assert.deepEqual(errors.map(isUnanswered), [true, true, false, false]);
 });

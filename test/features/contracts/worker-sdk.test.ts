@@ -149,7 +149,7 @@ for (const target of anyDatabase()) {
     it('gets an ignored receipt for work that it finished after the instance was cancelled', async () => {
       const stage = await Stage.deploy(admin, { a: ONCE });
       const worker = await startWorker(stage, async ({ instanceId }, context) => {
-        await admin.post(`/sutra/instances/${instanceId}/cancel`, {});
+        await admin.post(`/sutra/instances/${instanceId}/cancel`, { abandon: true });
         await context.progress(1).catch(() => {});
         return { wasAborted: context.signal.aborted };
       });

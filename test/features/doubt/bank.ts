@@ -60,7 +60,7 @@ export async function startShop(env = {}) {
     url,
     keysOf,
     /** Answers the request that the bank holds. */
-    release: (key, answer) => respond(answer, null, responses.get(key)),
+    release: (key, answer) => respond(answer, responses.get(key).req, responses.get(key)),
     start,
     settled,
     incidentsOf,

@@ -93,12 +93,10 @@ test('only a request in doubt stays behind, until a person names it', async () =
   const expected = rows.map((row) => row[2]);
   assert.deepEqual(await Promise.all(ids.map(outcomeOf)), expected);
 
-  for (const more of [[], ['--include-once']]) {
-    const result = await sutra(['delivery', 'retry', '--all', ...more, '--url', engine.url]);
-    assert.equal(result.code, 0, result.stderr);
-    assert.deepEqual(await Promise.all(ids.map(outcomeOf)), expected);
-  }
-  await engine.post(`/admin/instances/${ids[0]}/retry`, {});
+  const result = await sutra(['delivery', 'retry', '--all', '--url', engine.url]);
+  assert.equal(result.code, 0, result.stderr);
+  assert.deepEqual(await Promise.all(ids.map(outcomeOf)), expected);
+  await engine.post(`/admin/instances/${ids[0]}/retry?keepDoubt=true`, {});
   assert.equal(await outcomeOf(ids[0]), 'old ADDRESS_CHANGED');
   assert.match(String((await retry(ids[0])).warnings), /may do the work again/);
   assert.equal(await outcomeOf(ids[0]), 'old new');

@@ -209,12 +209,12 @@ test("a success is noted if a failed instance has kept the resolution's result",
 });
 
 for (const header of ['idempotency-key', 'correlation-id'])
-  test(`a callback is noted once if a resolution has made the call throw, and is an incident if it has undo steps: ${header}`, async () => {
+  test(`a callback is noted once if a resolution has made the call throw, and is an incident: ${header}`, async () => {
     for (const [flow, body, droppedCount, incidentCount] of [
       ['echoed', { result: { id: 'no' } }, 1, 1],
       ['echoed', { errorCode: 'DECLINED' }, 1, 1],
       ['echoed', { result: { id: 'yes' } }, 0, 0],
-      ['caught', { errorCode: 'DECLINED' }, 1, 0],
+      ['caught', { errorCode: 'DECLINED' }, 1, 1],
     ] as const) {
       const { id } = await resolvedWith(flow, null, body);
       for (const _try of [1, 2]) {

@@ -1,7 +1,5 @@
 /** When a request over HTTP is not repeated, and how a person then decides. */
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import http from 'node:http';
 import { after, before, test } from 'node:test';
 import { sutra } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -20,6 +18,7 @@ const SLOW = 'retry: { attempts: 9, delay: PT30M }';
 
 const channels = {
   plain: '',
+  look: 'effect: harmless',
   once: 'effect: once',
   mapped: `effect: once, response: { result: '={reference: body.id}' }`,
   brief: 'key-lifetime: PT1H',
@@ -42,7 +41,7 @@ const flows = {
   limited: plain('plain', `timeout: P1D, ${SLOW}`),
   limitedOnce: plain('once', 'timeout: P1D'),
   beside: `steps:
-  - parallel: [[{ call: once, ${CALL} }], [{ call: plain, input: { script: '=["hold", "hold", 200]' }, timeout: PT2S }]]
+  - parallel: [[{ call: once, ${CALL} }], [{ call: look, input: { script: '=["hold", "hold", 200]' }, timeout: PT2S }]]
   - end: paid`,
   token: handled('token', QUICK),
   secret: handled('secret', QUICK),
@@ -178,16 +177,21 @@ test('a delivery that is still being tried cannot be resolved', async () => {
 test('bulk retries leave a request with effect: once, and a retry by a person sends it one more time', async () => {
   const { id, incident } = await shop.order('once', [500, 500, 200]);
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).body.code, incident.code);
-  await run('delivery', 'retry', '--instance', id);
+  const many = await run('delivery', 'retry', '--instance', id);
+  assert.deepEqual([many.code, many.stdout], [1, '1 delivery: 0 done, 1 refused\n']);
+  assert.match(many.stderr, /may have had its effect/);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
   const inBody = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {
     keepDoubt: true,
   });
   assert.equal(inBody.body.code, 'SUTRA.HTTP.QUERY_INVALID');
   const kept = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue?keepDoubt=true`, {});
-  assert.equal(kept.status, 200);
+  assert.deepEqual([kept.status, kept.body.code], [409, incident.code]);
+  assert.deepEqual((await shop.settled(id)).incident, incident);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
   await run('delivery', 'retry', '--instance', id, '--include-once');
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  await run('delivery', 'retry', incident.subjectId);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 2');
   await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {});
   assert.equal(await stateOf(id), 'paid 3');
@@ -241,7 +245,9 @@ test('after that lifetime, only a warned retry of that incident sends the reques
   assert.equal(state, 'ATTEMPTS_EXHAUSTED');
   await shop.passTime(id, 'P2D');
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).status, 409);
-  await run('delivery', 'retry', '--instance', id, '--include-once');
+  await run('delivery', 'retry', '--instance', id);
+  const kept = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue?keepDoubt=true`, {});
+  assert.equal(kept.body.code, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN');
   assert.equal(await stateOf(id), 'ATTEMPTS_EXHAUSTED 2');
   const { stderr } = await run('delivery', 'retry', incident.subjectId);
   assert.match(stderr, /^warning: .* so it is not sent.*\n$/);
@@ -259,8 +265,7 @@ test('max-attempts gives a call in doubt no new key', async () => {
     ['anew', [500, 400, 200], 'running', 1],
     ['anew', [500], 'running', 1],
     ['anew', [[200, '{'], 200], 'running', 1],
-    ['timed', ['hold', 200], 'failed', 1],
-    ['timed', [202, 200], 'failed', 1],
+    ['timed', [202, 200], 'running', 1],
   ];
   const found = rows.map(async ([flow, script]) => {
     const id = await shop.start(flow, script);
@@ -288,34 +293,26 @@ async function retryByCamunda(id) {
   return status === 204 ? 'retried' : body.message;
 }
 
-test('after a timeout in doubt, only a retry of that one instance makes a new key', async () => {
+test('after a timeout, no retry makes a new key, and none of many repeats effect: once', async () => {
   const rows = [
-    ['limited', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limited', 'hold', 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limitedOnce', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
-    ['limited', 503, 'SUTRA.CALL.TIMEOUT', 2],
+    ['limited', 500, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN', 'paid 2'],
+    ['limitedOnce', 500, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN', 'OUTCOME_UNKNOWN 1'],
+    ['limited', 503, 'SUTRA.CALL.TIMEOUT', 'paid 2'],
   ];
   const ids = await Promise.all(rows.map(([flow, first]) => shop.start(flow, [first, 200])));
   await Promise.all(ids.map((id, at) => timeOut(id, rows[at][1])));
-  const failed = await Promise.all(ids.map((id) => shop.engine.instance(id)));
-  for (const process of ['limited', 'limitedOnce']) await run('instance', 'retry', '--process', process);
-  await run('instance', 'retry', '--process', 'limited', '--stuck');
-  assert.match(await retryByCamunda(ids[0]), /may have had its effect/);
-  const found = rows.map(async ([flow, first], at) => [
-    flow,
-    first,
-    failed[at].failure.code,
-    (await shop.settled(ids[at])).sent,
-  ]);
+  const codes = await Promise.all(ids.map(async (id) => (await shop.settled(id)).incident.code));
+  for (const process of ['limited', 'limitedOnce'])
+    await run('instance', 'retry', '--process', process, '--stuck');
+  const found = rows.map(async ([flow, first], at) => [flow, first, codes[at], await stateOf(ids[at])]);
   assert.deepEqual(await Promise.all(found), rows);
-  await run('instance', 'retry', ids[0]);
-  assert.equal(await stateOf(ids[0]), 'paid 2');
+  for (const id of ids) assert.equal(new Set(shop.keysOf(id)).size, 1);
 });
 
-test('max-attempts makes no new key after a request in doubt was discarded', async () => {
+test('the request of a call cannot be discarded, because the call would wait with no incident', async () => {
   const { id, incident } = await shop.order('timed', [500, 400, 200]);
-  await run('delivery', 'discard', incident.subjectId);
-  assert.equal((await fireTimer(id)).body.status, 'failed');
+  const { body } = await shop.engine.call('DELETE', `/admin/deliveries/${incident.subjectId}`);
+  assert.deepEqual([body.code, await stateOf(id)], ['SUTRA.DELIVERY.CALL_WAITS', 'OUTCOME_UNKNOWN 2']);
 });
 
 test('the Camunda APIs retry a delivery only if that cannot do its work twice', async () => {
@@ -341,25 +338,4 @@ test('a resolution that a retry has overtaken is refused', async (t) => {
   });
   assert.equal((await resolve(order, { errorCode: 'DECLINED' })).body.code, 'SUTRA.CORE.REQUEST_IN_FLIGHT');
   assert.equal((await engine.instance(order.id)).status, 'running');
-});
-
-test('a retry by a filter leaves an instance whose call has timed out in doubt since it was listed', async (t) => {
-  const { id } = await shop.order('limitedOnce', [500, 200]);
-  const forward = async (request, response) => {
-    const { method, url, headers } = request;
-    if (url.includes(`${id}/retry`)) await fireTimer(id);
-    const onward = http.request(shop.engine.url + url, { method, headers }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
-    );
-    request.pipe(onward);
-  };
-  const proxy = http.createServer((request, response) => void forward(request, response));
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  t.after(() => proxy.close());
-  const url = `http://127.0.0.1:${proxy.address().port}`;
-  await sutra(['instance', 'retry', '--stuck', '--process', 'limitedOnce', '--url', url]);
-  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
-  assert.equal((await shop.engine.instance(id)).failure.code, 'SUTRA.CALL.OUTCOME_UNKNOWN');
-  await run('instance', 'retry', id);
-  assert.equal(await stateOf(id), 'paid 2');
 });

@@ -4,10 +4,11 @@ import { after, before, test } from 'node:test';
 import { CALL, startShop } from './bank.ts';
 
 const RETRY = 'retry: { attempts: 3, delay: PT0.01S }';
+const UNDO = ', compensate: [{ set: { isRefunded: true } }]';
 
 /** The saga tells a failure whose outcome is known from one whose outcome is not. */
 const saga = (channel) => `steps:
-  - try: [{ call: ${channel}, ${CALL}, ${RETRY}, compensate: [{ set: { isRefunded: true } }] }]
+  - try: [{ call: ${channel}, ${CALL}, ${RETRY}${UNDO} }]
     on-error:
       - { code: SUTRA.EXTERNAL_TASK.TERMINAL, steps: [{ compensate: all }, { end: unpaid }] }
       - { code: DECLINED, steps: [{ end: declined }] }
@@ -25,7 +26,10 @@ let shop;
 before(async () => {
   shop = await startShop();
   const flows = Object.fromEntries(Object.keys(channels).map((name) => [name, saga(name)]));
-  await shop.deploy(channels, flows);
+  await shop.deploy(channels, {
+    ...flows,
+    look: saga('reading').replace(UNDO, '').replace('{ compensate: all }, ', ''),
+  });
 });
 after(() => shop.stop());
 
@@ -56,7 +60,7 @@ test('every 2xx but 202 completes a call, whatever its body', async () => {
       const paid = ['paid', status === 204 ? {} : result];
       assert.deepEqual(
         [state, payment],
-        status === 202 ? ['waits', undefined] : paid,
+        status === 202 ? ['OUTCOME_UNKNOWN', undefined] : paid,
         JSON.stringify(script),
       );
     });
@@ -64,11 +68,9 @@ test('every 2xx but 202 completes a call, whatever its body', async () => {
   }
 });
 
-test('the log names the status after which a call waits, and a remedy that works', async () => {
-  await check('plain', [[[202], 'waits 1']]);
-  const lines = shop.engine.log.lines.filter((line) => /response-cannot-come.*"status":202/.test(line));
-  assert.equal(lines.length, 1);
-  assert.ok(lines[0].includes(channels.accepted), lines[0]);
+test('a call whose response cannot come has an incident, which names a remedy that works', async () => {
+  const { incident } = await shop.order('plain', [202]);
+  assert.ok(incident.message.includes(channels.accepted), incident.message);
   await check('accepted', [[[202], 'paid 1']]);
 });
 
@@ -117,9 +119,11 @@ test('only a status that is mapped by its number ends doubt', async () => {
   ]);
 });
 
-test('a GET is never in doubt', () =>
-  check('reading', [
+test('a GET is in doubt only if it has undo steps', async () => {
+  await check('look', [
     [[500], 'unpaid 3'],
     [[500, 409], 'unpaid 2'],
     [[504], 'unpaid 3'],
-  ]));
+  ]);
+  await check('reading', [[[504], 'saga asks 3']]);
+});

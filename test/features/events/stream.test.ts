@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { loadSettings } from '../../../config/load.ts';
+import { withheldText } from '../../../engine/core/secrets/masking.ts';
 import { Retention } from '../../../engine/scheduler/retention.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { eventSchemas } from '../../../server/api/rest/schemas/events.ts';
@@ -231,7 +232,7 @@ for (const target of testDatabases()) {
       const stream = await connect(engine, id);
       assert.deepEqual(
         valuesIn([...(await stream.until('published')), ...(await stream.until('published'))]),
-        ['charging [withheld] now', { card: { withheld: 'card' }, fee: 2 }],
+        [withheldText('card', 'note'), withheldText('card', 'note')],
       );
       const [{ data }] = await storedEvents(engine, id);
       assert.doesNotMatch(data, /charging/);

@@ -405,11 +405,8 @@ steps:
     assert.match(shown, /"cvv":"\[REDACTED\]"\},"city":"Rome"/);
     assert.doesNotMatch(shown + engine.log.lines.join(''), /MARK|:987\b/);
     const other = (await post({ card, city: 'Oslo', broken: true })).body.instanceId;
-    assert.deepEqual((await engine.instance(other)).variables.payload, {
-      card: hidden,
-      city: '[REDACTED]',
-      broken: '[REDACTED]',
-    });
+    const { variables, hiddenBy } = await engine.instance(other);
+    assert.deepEqual([variables.payload, hiddenBy.payload], [undefined, '[REDACTED]']);
   });
 
   it('runs the words of the original format, also after a restart', async () => {

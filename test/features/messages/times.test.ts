@@ -7,7 +7,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Temporal } from '../../../definitions/data/values/value.ts';
-import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { instanceOf, lint } from '../../definitions/notations/flows/flow-package.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { decisionModel, literal } from '../../support/decisions.ts';
@@ -90,13 +89,6 @@ describe('a time in a zone', () => {
     const instance = instanceOf({ 'package.yaml': labelsOf(), 'bpmn/p.bpmn': model });
     instance.start({ variables: { due: new Temporal('date-time', ZONED) } });
     assert.deepEqual([instance.sends[0].body.due.text, warningsOf(instance)], [ZONED, []]);
-  });
-
-  it('that is sensitive is recognised with its offset too', () => {
-    const flow = `variables: { due: { sensitive: true } }\nsteps: [${SET}, { call: a }]`;
-    const { snapshot, process } = instanceOf(packageOf('', { 'flows/p.yaml': flow })).start();
-    const values = sensitiveValuesOf(snapshot, () => process);
-    assert.equal(values.redact(`until ${SENT} or ${ZONED}`), 'until [withheld] or [withheld]');
   });
 
   it('gets advice as a correlation key, unless the key itself is sent', () => {

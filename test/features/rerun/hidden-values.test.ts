@@ -9,7 +9,6 @@ const card = '4111222233334444';
 const SHOWN = /22223333/;
 const CARD = 'card: { sensitive: true }';
 const OTHER = 'pin: { sensitive: true }';
-const UNDECLARED = 'SUTRA.RERUN.SENSITIVE_UNDECLARED';
 const BOOK = work('book', 'input: { number: =card, item: =item }');
 
 for (const target of postgresqlOnly())
@@ -55,11 +54,9 @@ for (const target of postgresqlOnly())
         ...Object.fromEntries(Object.entries(flows).map(([id, text]) => [`flows/${id}.yaml`, text])),
       });
 
-    it('refuses a version without secrets, and hides tasks and reports in one that has any', async () => {
+    it('hides tasks and reports in a version that declares no secret', async () => {
       const { deploy, rerun, id } = await ended('tasks');
       await deploy([BOOK]);
-      for (const dryRun of [true, false]) assert.equal((await rerun(id, { dryRun })).code, UNDECLARED);
-      await deploy([BOOK], { variables: OTHER });
       const { rerunAs } = await rerun(id);
       const { id: taskId, lockToken, body } = await engine.fetchTask('tasks-work');
       assert.equal(body.number, card);
@@ -76,7 +73,7 @@ for (const target of postgresqlOnly())
         });
       const text = await views(rerunAs);
       assert.doesNotMatch(text, SHOWN);
-      for (const shown of [/teapot/, /\[withheld\] is closed/]) assert.match(text, shown);
+      for (const shown of [/teapot/, /it may tell the sensitive card/]) assert.match(text, shown);
     });
 
     it('shows a variable that the active version declares as not sensitive', async () => {
@@ -127,12 +124,9 @@ for (const target of postgresqlOnly())
       await deployFlows('foreign', 'vault', {
         vault: `variables: { ${CARD} }\nsteps: [{ set: { seen: true } }]`,
       });
-      await deploy(['{ flow: vault, input: { card: =number } }']);
-      const id = await start({ number: card });
-      const steps = [work('book', 'input: { number: =number }')];
-      await deploy(steps);
-      assert.match((await rerun(id)).detail, /hides values of card/);
-      await deploy(steps, { variables: CARD });
+      await deploy(['{ flow: vault, input: { card: =card } }']);
+      const id = await start({ card });
+      await deploy([work('book', 'input: { number: =card }')]);
       assert.doesNotMatch(await views((await rerun(id)).rerunAs), SHOWN);
     });
 

@@ -36,7 +36,7 @@ test('a rerun sees what an inner level has done and undone', async () => {
   for (let count = 0; count < 3; count += 1) await finish();
   await cancel(flat);
   await cancel(kept);
-  await cancel(undone, { compensate: true });
+  await cancel(undone, {});
   await finish();
   const preview = (id, from) => rerun(id, { from, dryRun: true });
   assert.equal((await preview(undone, 'again > sign')).code, 'SUTRA.RERUN.WORK_UNDONE');

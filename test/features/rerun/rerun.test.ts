@@ -140,7 +140,7 @@ for (const target of anyDatabase())
       await finish('pay');
       await finish('pay');
       await cancel(kept);
-      await cancel(undone, { compensate: true });
+      await cancel(undone, {});
       await finish();
       assert.equal((await rerun(kept)).code, 'SUTRA.RERUN.EFFECT_ONCE');
       const { rerunAs, warnings } = await rerun(kept, { from: 'sign' });
@@ -182,7 +182,7 @@ for (const target of anyDatabase())
         await finish();
         await finish();
         await cancel(kept);
-        await cancel(undone, { compensate: true });
+        await cancel(undone, {});
         await finish();
         await deploy(after);
         const codeOf = async (id) => (await rerun(id, { from, dryRun: true })).code;
@@ -296,14 +296,14 @@ for (const target of anyDatabase())
       await deploy([work('book', `compensate: [${work('unbook')}]`), ask('sign')]);
       const id = await start();
       await finish();
-      await cancel(id, { compensate: true });
+      await cancel(id, {});
       await finish();
       assert.match((await rerun(id, { from: 'sign' })).detail, /would skip book, whose/);
       assert.match((await rerun(id, { from: 'sing' })).detail, /no step "sing"; the nearest is sign/);
       const { rerunAs, warnings, effects } = await rerun(id, { from: 'book' });
       assert.deepEqual([warnings, effects.map(({ step }) => step)], [[], ['book', 'sign']]);
       await finish();
-      await cancel(rerunAs, { compensate: true });
+      await cancel(rerunAs, {});
       assert.equal((await finish()).elementId, 'unbook');
       assert.match(
         (await rerun(rerunAs, { includeCopies: true })).warnings.join(),

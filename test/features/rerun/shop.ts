@@ -40,7 +40,7 @@ export function shopOn(engine, tenant) {
       return task;
     },
     rerun: async (id, body = {}) => (await engine.post(`/admin/instances/${id}/rerun`, body)).body,
-    cancel: (id, body = {}) => engine.post(`/sutra/instances/${id}/cancel`, body),
+    cancel: (id, body = { abandon: true }) => engine.post(`/sutra/instances/${id}/cancel`, body),
     list: async () => (await engine.get(`/sutra/instances?tenant=${tenant}`)).body.instances,
   };
 }

@@ -129,8 +129,8 @@ test('a call without attempts goes on until it arrives, and max-attempts takes a
 
 test('a handler that names the failure takes it in place of an incident', async () => {
   const cases = [
-    ['terminal', 500, 2, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'],
-    ['exhausted', 500, 2, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'],
+    ['terminal', 503, 2, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'],
+    ['exhausted', 503, 2, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'],
     ['terminal', 422, 1, 'SUTRA.OUTBOX.REFUSED'],
   ];
   for (const [flow, code, attempts, expected] of cases) {

@@ -103,9 +103,9 @@ describe('a call over HTTP beside a failed branch', () => {
     await bank.engine.request('POST', `/sutra/instances/${id}/variables`, {
       variables: { iban: 'corrected' },
     });
-    const { variables } = await repair(id);
-    assert.match(variables.caught[1], /answered 422/);
-    assert.doesNotMatch(JSON.stringify([variables, await bank.history(id)]), new RegExp(iban));
+    const instance = await repair(id);
+    assert.equal(instance.hiddenBy.caught, 'iban');
+    assert.doesNotMatch(JSON.stringify([instance, await bank.history(id)]), new RegExp(iban));
   });
 
   it('an answer that quotes a replaced sensitive value is hidden, whether it was kept or came later', async () => {
@@ -122,7 +122,7 @@ describe('a call over HTTP beside a failed branch', () => {
       });
       await (risk === null ? repair(id) : bank.engine.advance('PT1H'));
       const instance = await bank.read(id);
-      assert.equal(instance.variables.payment.id, 'P-1');
+      assert.equal(instance.hiddenBy.payment, 'iban');
       assert.doesNotMatch(JSON.stringify([instance, await bank.history(id)]), new RegExp(iban));
     }
   });

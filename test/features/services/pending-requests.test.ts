@@ -44,7 +44,7 @@ describe('a pending call over HTTP', () => {
     const ids = [await bank.run('order', 'PT1M', ZIP), await bank.run('deaf', 'PT1M')];
     const sentences = [];
     for (const id of ids) {
-      const { event, detail } = (await bank.history(id)).at(-1);
+      const { event, detail } = (await bank.history(id)).findLast((each) => each.event === 'responseAwaited');
       sentences.push(historySentence(event, detail).text);
       assert.deepEqual([(await bank.read(id)).waits[0].acceptedWith, await bank.deliveries(id)], [202, []]);
     }
@@ -53,7 +53,10 @@ describe('a pending call over HTTP', () => {
       'accepted with status 202; waits for a later response on no channel, so none can come',
     ]);
     const { stdout } = await sutra('instance', 'show', ids[1]);
-    assert.match(stdout, /a later response, which no channel can bring; plain answered 202/);
+    assert.match(
+      stdout,
+      /a later response, which no channel can bring; plain answered 202; the outcome of call \d+ is unknown/,
+    );
     const headers = { 'content-type': 'application/json', 'idempotency-key': bank.requests[0].key };
     await fetch(`${bank.engine.url}/done`, { method: 'POST', headers, body: '{}' });
     assert.equal((await bank.read(ids[0])).status, 'completed');

@@ -175,11 +175,6 @@ for (const target of anyDatabase()) {
         const caller = await principalWith(admin, [grant]);
         assertRefused(await caller.post(path, { confirm: 'acme' }), 403, 'SUTRA.AUTH.FORBIDDEN');
         assertRefused(await caller.post('/admin/tenants/acme/admit'), 403, 'SUTRA.AUTH.FORBIDDEN');
-        assertRefused(
-          await caller.post('/admin/tenants/acme/withhold-old-texts'),
-          403,
-          'SUTRA.AUTH.FORBIDDEN',
-        );
       }
       for (const body of [{}, { confirm: 'zeta' }])
         assertRefused(await admin.post(path, body), 400, 'SUTRA.HTTP.FIELD_INVALID');

@@ -31,9 +31,10 @@ describe('the route table', () => {
     ]);
   });
 
-  it('asks for the admin key below /admin, and for deployments and repairs', () => {
+  it('asks for the admin key below /admin, and for deployments, repairs and reveals', () => {
     const others = routes.filter(({ grant, path }) => needsAdminKey(grant) !== path.startsWith('/admin/'));
     assert.deepEqual(others.map(nameOf), [
+      'POST /sutra/instances/{id}/reveal',
       'POST /engine-rest/deployment/create',
       'POST /engine-rest/process-instance/{id}/modification',
       'PUT /engine-rest/job/{id}/retries',
@@ -89,6 +90,9 @@ describe("the concerns of a route's row", () => {
   const TEXT =
     /\.(message|errorMessage|lastError|lastErrorDetails|reason|progress|businessKey|aliases\.value)$/;
 
+  /** The request itself has computed these, so no earlier release has stored them. */
+  const COMPUTED = /^answer\.(preview\.notes|notes|effects|warnings|check|reason$)/;
+
   function pathsOf(schema, path) {
     if (schema.$ref) return pathsOf(answerSchemas[schema.$ref.split('/').at(-1)], path);
     return [
@@ -105,6 +109,8 @@ describe("the concerns of a route's row", () => {
     for (const route of routes.filter(({ grant }) =>
       ['read', 'instances:write', 'operate'].includes(grant),
     )) {
+      // Its instance is new.
+      if (route.operationId === 'startProcessAt') continue;
       // An operation itself belongs to no instance. Only the answer of its dry run names some.
       const ofOperation =
         route.operationId === 'startOperation' ? pathsOf(route.answers[202].schema, 'answer') : [];
@@ -114,7 +120,7 @@ describe("the concerns of a route's row", () => {
       if (!paths.some((path) => /\.(instanceId|businessKey)$/.test(path))) continue;
       const { rows = [], fields = [] } = route.concerns.freeText ?? {};
       const declared = rows.flatMap((row) => fields.map((field) => `${row}.${field.path ?? field}`));
-      for (const path of paths.filter((each) => TEXT.test(each))) {
+      for (const path of paths.filter((each) => TEXT.test(each) && !COMPUTED.test(each))) {
         assert.ok(declared.includes(path), `${nameOf(route)} does not declare ${path}`);
         checked.push(path);
       }

@@ -35,7 +35,7 @@ describe('a scenario that orders its answers', () => {
     'undoes each attempt that has succeeded': {
       start: { process: 'repeated' },
       later: [{ after: 'PT90M' }, paid('first'), paid('second')],
-      expect: reversed({ id: 'second' }, { id: 'first' }),
+      expect: reversed({ id: 'first' }, { id: 'second' }),
     },
     'waits for an operator after a lost lock': {
       send,

@@ -45,19 +45,21 @@ describe('a flow', () => {
   });
   after(() => engine.stop());
 
-  it('gets the code and the message of a caught failure, without sensitive values', async () => {
+  it('gets the code and the message of a caught failure, which only a reveal shows after a request with a secret', async () => {
     await deploy('agent', 1, AGENT);
     const coded = await engine.client.start('agent', { kind: 'coded', card: CARD });
     const repeated = await engine.client.start('agent', { kind: 'plain', card: CARD });
     await engine.advance('PT1H');
-    const [first, second] = [await variablesOf(coded), await variablesOf(repeated)];
+    const revealed = async ({ instanceId }) =>
+      (await engine.client.revealInstance(instanceId, 'a test')).variables;
+    const [first, second] = [await revealed(coded), await revealed(repeated)];
     assert.deepEqual([first.code, second.code], ['BLOCKED', TERMINAL]);
-    assert.match(first.why, /the card \S+ is blocked/);
+    assert.match(first.why, /the card 4111111111111111 is blocked/);
     assert.match(second.why, /the disk is full/);
     const history = await (
       await fetch(new URL(`/sutra/instances/${coded.instanceId}/history`, engine.url))
     ).text();
-    assert.ok(history.includes('is blocked') && !(history + first.why).includes(CARD), history);
+    assert.doesNotMatch(history + JSON.stringify(await variablesOf(coded)), /is blocked|BLOCKED|41111111/);
   });
 
   it('gets who completed a user task, whatever that person submits', async () => {

@@ -97,7 +97,8 @@ for (const target of anyDatabase()) {
         await killWorker();
         for (let count = 0; count < ORDERS_A_ROUND; count += 1)
           ids.push(
-            (await api.post('/channels/payments', { id: `order-${ids.length}`, amount: 5 })).body.instanceId,
+            (await api.post('/channels/payments', { id: `order-${ids.length}`, amount: 5, card: '4242' }))
+              .body.instanceId,
           );
         targets.beforeAnswer = (channel) => (channel.startsWith(name) ? (killing ??= kill()) : undefined);
         startWorker();
@@ -117,7 +118,7 @@ for (const target of anyDatabase()) {
       const terminal = await tasks('state=failed');
       const paid = terminal.filter(({ idempotencyKey }) => targets.charges.has(idempotencyKey));
       assert.ok(paid.length >= 2, `${paid.length} charges had an unknown outcome`);
-      await cli('task', 'retry', '--all');
+      assert.equal((await sutra(['task', 'retry', '--all', '--url', engine.url])).code, 1);
       assert.equal((await tasks('state=failed')).length, terminal.length);
       const [first] = paid;
       assert.match(await cli('instance', 'show', first.instanceId), new RegExp(`task resolve ${first.id}`));
@@ -133,7 +134,7 @@ for (const target of anyDatabase()) {
       );
       for (const { id, idempotencyKey } of paid.slice(1))
         await api.post(`/admin/external-tasks/${id}/resolve`, { result: { id: idempotencyKey } });
-      await cli('task', 'retry', '--all', '--include-once');
+      for (const { id } of await tasks('state=failed')) await cli('task', 'retry', id);
       // Nobody resolves a charge whose lock is lost from here on.
       startWorker('PT5M');
 

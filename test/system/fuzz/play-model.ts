@@ -253,7 +253,7 @@ class Instance {
       deploymentId: this.#snapshot?.deploymentId ?? DEPLOYMENT_ID,
       nowMs: this.#nowMs,
       calls: this.#calls,
-      records: { get: (key) => this.#records.get(recordName(key)) },
+      records: { get: (key) => this.#records.get(recordName(key)), secretsOf: () => undefined },
     };
     for (let questionCount = 0; questionCount < MAX_QUESTIONS; questionCount += 1) {
       const result = this.#tryAdvance(snapshot, stimulus, context);

@@ -63,11 +63,11 @@ describe('the manual', () => {
     );
   });
 
-  it('lists the nineteen pages of the guide once each, in order', () => {
+  it('lists the 21 pages of the guide once each, in order', () => {
     const numbers = [...read('docs/README.md').matchAll(/^(\d+)\. \*\*/gm)].map((match) => Number(match[1]));
     assert.deepEqual(
       numbers,
-      Array.from({ length: 19 }, (_, index) => index + 1),
+      Array.from({ length: 21 }, (_, index) => index + 1),
     );
   });
 });
@@ -145,6 +145,10 @@ for (const setup of SETUPS) {
       for (const part of [/1 +task-terminal/, /R-1/, /the bank is down/, /dry run/, /1 task: 1 done/])
         assert.match(printed, part);
       assert.equal((await fetchTasks(session, 'checks'))[0].id, id);
+    });
+
+    itOnPage('docs/unknown-outcomes.md', 'falls back only if nothing was paid', async (session, steps) => {
+      assert.match(await session.followAll(steps), /nobody pays twice/);
     });
 
     itOnPage('docs/jobs.md', 'enqueues, delays and schedules jobs', async (session, steps) => {
@@ -281,6 +285,9 @@ for (const setup of SETUPS) {
       'docs/security.md',
       'gives out keys, encrypts, previews an erasure and checks the audit log',
       async (session, steps) => {
+        for (const step of takeBefore(steps, 'payload.keys')) await session.follow(step);
+        // The flow below lacks the first order's correlation key, so it is refused while that order runs.
+        await session.follow({ kind: 'run', script: 'npx sutra instance list\n', output: '… completed …' });
         for (const step of takeBefore(steps, 'instance erase')) await session.follow(step);
         assert.equal((await fetch(`${session.url}/sutra/instances`)).status, 401);
         await session.save('orders/flows/orders.yaml', FLOW_WITH_SUBJECT);
@@ -317,6 +324,26 @@ for (const setup of SETUPS) {
         );
       },
     );
+
+    itOnPage('docs/secrets.md', 'shows the cards only to a revealer', async (session, steps) => {
+      const cards = /4242 ?4242|4000 ?0000/;
+      for (const step of takeBefore(steps, 'instance reveal'))
+        assert.doesNotMatch(await session.follow(step), cards);
+      assert.match(await session.followAll(steps), cards);
+      assert.match(await session.run('npx sutra audit export'), /ticket 4711/);
+
+      await session.save('raise/package.yaml', 'labels: { tenant: acme, module: raise, version: v1 }');
+      const routed = blockWith('docs/secrets.md', 'approvers');
+      await session.save('raise/flows/routed.yaml', routed.replace(/.*sensitive: false.*\n/, ''));
+      await session.run('! npx sutra deploy raise\n', '…SUTRA.LINT.SECRET_CANNOT_BE_HIDDEN…');
+      await session.save('raise/flows/routed.yaml', routed);
+      await session.save('raise/flows/raise.yaml', blockWith('docs/secrets.md', 'Raise to'));
+      await session.run('npx sutra deploy raise');
+      await call(session, '/sutra/processes/raise/start', { variables: { salary: 70_000 } });
+      const [{ id, name }] = (await call(session, '/sutra/user-tasks')).userTasks;
+      assert.equal(name, '[withheld]');
+      assert.equal((await call(session, `/sutra/user-tasks/${id}`)).name, 'Raise to 70000?');
+    });
 
     itOnPage('docs/connecting.md', 'takes an order and calls an API', async (session, steps) => {
       await session.followAll(steps);

@@ -1,14 +1,17 @@
-/** Release 0.8.0 is the first to store that a request over HTTP is in doubt, and the calls that an instance must not repeat. */
+/**
+ * Release 0.8.0 is the first to store that a request over HTTP is in doubt, and the only one with a list of the calls that an
+ * instance must not repeat. Release 0.9.0 is the first to store a hold, and a call that outlasts its timeout.
+ */
 import assert from 'node:assert/strict';
 import { eventually } from '../../support/eventually.ts';
 import { PEER_URL } from './stage.ts';
 import { CENTURY, inEdition, type Client, type Json, type Story } from './story.ts';
 
 /** The default lifetime of a key is a day, so the date would decide how a story goes on. */
-const filesOf = (name: string, terms = `key-lifetime: ${CENTURY}`) => ({
+const filesOf = (name: string, terms = `key-lifetime: ${CENTURY}`, task = '') => ({
   ...inEdition(6, name),
   'channels.yaml': `channels:
-  - { name: ${name}, transport: pull }
+  - { name: ${name}, transport: pull${task} }
   - { name: inbox, transport: http, bind: 'POST /channels/${name}', ack-mode: on-persist }
   - { name: peer, transport: http, bind: '${PEER_URL}/${name}', ${terms} }`,
 });
@@ -19,6 +22,26 @@ async function resolveAsPaid(client: Client, id: string): Promise<void> {
   const { code, subjectId } = await client.incidentOf(id);
   assert.equal(code, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN');
   await client.post(`/admin/deliveries/${subjectId}/resolve`, { result: { id: 'found' } });
+}
+
+const waitsOf = async (client: Client, id: string): Promise<string[]> =>
+  (await client.instance(id)).waits.map(({ kind }: Json) => kind);
+
+async function fireTimer(client: Client, id: string): Promise<void> {
+  const timer = (await client.instance(id)).waits.find(({ kind }: Json) => kind === 'timer');
+  await client.post(`/sutra/instances/${id}/timers/${timer.id}/fire`);
+}
+
+const guarded = (name: string) => ({
+  'channels.yaml': `channels: [{ name: ${name}, transport: pull, task: { effect: idempotent } }]`,
+});
+
+/** Lets the instance's timer fire while a worker holds its task. */
+async function fireDuringWork(client: Client): Promise<Json> {
+  const id = await client.start();
+  const { id: taskId, lockToken } = await client.fetch(CENTURY);
+  await fireTimer(client, id);
+  return { id, held: { id: taskId, lockToken } };
 }
 
 const stories: readonly Story[] = [
@@ -62,6 +85,8 @@ const stories: readonly Story[] = [
   },
   {
     name: 'call-in-doubt',
+    lastFormat: 8,
+    movesByItself: true,
     files: filesOf('call-in-doubt'),
     steps: `
   - try: [{ call: peer, id: first, input: none, retry: 1 }]
@@ -74,17 +99,21 @@ const stories: readonly Story[] = [
       return { id, held: { id: taskId, lockToken } };
     },
     finish: async (client, { id, held }) => {
+      const { kind, elementId, callNumber } = await client.incidentOf(id);
+      assert.deepEqual([kind, elementId], ['outcome-unknown', 'first']);
       await client.report('complete', held, { result: {} });
-      assert.match((await client.incidentOf(id)).code, /OUTCOME_UNKNOWN/);
+      assert.deepEqual(await waitsOf(client, id), ['hold']);
       assert.equal(client.peer.keys.has('/call-in-doubt'), false);
-      await client.post(`/admin/instances/${id}/retry`);
+      await client.post(`/admin/instances/${id}/interrupted-calls/${callNumber}/resolve`, {
+        action: 'let-go',
+      });
     },
     variables: { paid: { answered: true } },
   },
   {
     // The service has accepted the request, and a reminder has overtaken the call.
     name: 'overtaken',
-    files: filesOf('overtaken'),
+    files: filesOf('overtaken', undefined, ', task: { effect: harmless }'),
     steps: `
   - try: [{ call: peer, id: pay, input: none, response: { channel: inbox }, output: paid }]
     on-timeout: { after: ${CENTURY}, continue: true, steps: [{ call: overtaken, input: none }] }`,
@@ -92,8 +121,7 @@ const stories: readonly Story[] = [
       client.peer.statuses.set('/overtaken', 202);
       const id = await client.start();
       await eventually(async () => (await client.instance(id)).deliveries.length === 0);
-      const timer = (await client.instance(id)).waits.find(({ kind }: Json) => kind === 'timer');
-      await client.post(`/sutra/instances/${id}/timers/${timer.id}/fire`);
+      await fireTimer(client, id);
       return { id, key: client.peer.keys.get('/overtaken') };
     },
     finish: async (client, { key }) => {
@@ -102,6 +130,30 @@ const stories: readonly Story[] = [
     },
     variables: { paid: { id: 'late' } },
   },
+  {
+    name: 'held',
+    format: 9,
+    files: guarded('held'),
+    steps: `
+  - try: [{ call: held, id: pay, input: none }]
+    on-timeout: { after: ${CENTURY}, steps: [{ call: held, id: again, input: none, output: paid }] }`,
+    begin: fireDuringWork,
+    finish: async (client, { id, held }) => {
+      assert.deepEqual(await waitsOf(client, id), ['hold']);
+      await client.report('failure', held, { errorMessage: 'stopped', outcome: 'not_started' });
+      await client.work();
+    },
+    variables: { paid: { done: true } },
+  },
+  {
+    name: 'overdue',
+    format: 9,
+    files: guarded('overdue'),
+    steps: ` [{ call: overdue, input: none, output: paid, timeout: ${CENTURY} }]`,
+    begin: fireDuringWork,
+    finish: (client, { held }) => client.report('complete', held, { result: { id: 'late' } }),
+    variables: { paid: { id: 'late' } },
+  },
 ];
 
-export const doubtStories = stories.map((story) => ({ ...story, format: 8 }));
+export const doubtStories = stories.map((story) => ({ format: 8, ...story }));

@@ -29,8 +29,29 @@ interface Edit {
   readonly sentence: string;
 }
 
+const DECLARE_EFFECT = 'Give the channel the `effect` that the refusal shows, or give the call undo steps.';
+
 /** The edits that users must make. A release empties this list. */
-const EDITS: readonly Edit[] = [];
+const EDITS: readonly Edit[] = [
+  {
+    file: 'examples/saga/channels.yaml',
+    from: '{ name: ship, transport: pull }',
+    to: '{ name: ship, transport: pull, task: { effect: idempotent } }',
+    sentence: DECLARE_EFFECT,
+  },
+  {
+    file: 'examples/claim/channels.yaml',
+    from: '{ name: mail, transport: pull }',
+    to: '{ name: mail, transport: pull, task: { effect: harmless } }',
+    sentence: DECLARE_EFFECT,
+  },
+  {
+    file: 'examples/subscription/workflow/channels.yaml',
+    from: 'input: urn:mail\n',
+    to: 'input: urn:mail\n      effect: harmless\n',
+    sentence: DECLARE_EFFECT,
+  },
+];
 
 /** The flags of `sutra create` for each of its templates, by the folder that it makes. */
 const CREATED = { 'as-flow': [], 'as-model': ['--bpmn'], typed: ['--typescript'] };

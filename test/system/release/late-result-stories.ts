@@ -46,6 +46,7 @@ const stories: readonly Story[] = [
   },
   {
     name: 'loser-at-work',
+    lastFormat: 8,
     steps: neverUndone('loser-at-work'),
     begin: interruptPayment,
     finish: async (client, { id, held }) => {
@@ -55,6 +56,7 @@ const stories: readonly Story[] = [
   },
   {
     name: 'not-undone',
+    lastFormat: 8,
     steps: neverUndone('not-undone'),
     begin: async (client) => {
       const { id, held } = await interruptPayment(client);

@@ -175,6 +175,7 @@ export const modelStories: readonly Story[] = [
   },
   {
     name: 'values',
+    hasSecrets: true,
     files: {
       'flows/values.yaml': `audit: true
 variables: { card: { sensitive: true } }

@@ -23,6 +23,7 @@ export const secretStories: readonly Story[] = [
   {
     ...declaring('card'),
     format: 7,
+    hasSecrets: true,
     begin: async (client) => {
       const id = await client.start({ card, order: 'ORD-1' });
       const deploymentId = await client.deploy(packageOf(declaring('wallet'), '2.0.0'));
@@ -35,8 +36,10 @@ export const secretStories: readonly Story[] = [
   {
     name: 'computed-secret',
     format: 8,
+    hasSecrets: true,
     files: {
       ...inEdition(6, 'computed-secret'),
+      'channels.yaml': 'channels: [{ name: computed-secret, transport: pull, task: { effect: idempotent } }]',
       'flows/computed-secret.yaml': `variables: { person: { sensitive: true } }
 steps:
   - set: { tail: '=substring(person.account, 7)' }
@@ -58,6 +61,6 @@ steps:
       assert.deepEqual((await client.work()).body, { tail: 'XKQZWVJ', why: 'E-q83920' });
       assert.doesNotMatch(await shownOf(client, id), /XKQZWVJ|q83920/);
     },
-    variables: { order: 'ORD-2' },
+    variables: { person: undefined, tail: undefined, order: 'ORD-2' },
   },
 ];

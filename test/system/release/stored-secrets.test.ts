@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { it } from 'node:test';
+import { UNKNOWN } from '../../../engine/core/secrets/mark.ts';
+import { withheldText } from '../../../engine/core/secrets/masking.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -9,8 +11,7 @@ import { listen } from '../../support/lines.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
-/** The second secret is a part of the placeholder, which no pass may hide again. */
-const person = { code: 'q83920', word: 'held' };
+const person = { code: 'q83920' };
 const QUOTE = 'G-q83920 of ACCOUNT-17 is wrong';
 const FLOW = `
 variables: { person: { sensitive: true }, account: { sensitive: true } }
@@ -67,14 +68,10 @@ if (hasRelease('0.7.0'))
       const read = await quoteOnOld();
       assert.match(await read(), /G-q83920 of \[withheld\] is wrong/);
       const engine = await replicas.upgradeFrom(old, keysEnv('first'));
-      await eventually(async () => !(await read(engine)).includes('q83920'));
-
       const shown = await read(engine);
-      assert.doesNotMatch(shown, /ACCOUNT-17|\[with\[/);
+      assert.deepEqual(shown.match(/.{0,120}(?:q83920|ACCOUNT-17|is wrong)/g), null);
       for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
-        assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
-      assert.match(shown, /nothing/);
-      assert.match(shown, /"E-\[withheld\]"/);
+        assert.ok(shown.includes(`"${field}":"[withheld]`), field);
     });
 
 if (hasRelease('0.7.0'))
@@ -119,7 +116,7 @@ if (hasRelease('0.7.0'))
       }
 
       const engine = await replicas.upgradeFrom(old);
-      for (const [name, shown] of Object.entries({ secret: '[withheld]', plain: QUOTE })) {
+      for (const [name, shown] of Object.entries({ secret: withheldText(UNKNOWN), plain: QUOTE })) {
         assert.equal((await engine.post(`/admin/instances/${ids[name]}/retry`, {})).status, 200);
         const { entries } = (await engine.get(`/sutra/instances/${ids[name]}/history`)).body;
         assert.ok(entries.some(({ event }) => event === 'outcomeKept'));
@@ -145,7 +142,7 @@ if (hasRelease('0.7.0'))
       const ask = { try: [{ call: 'work', input: { person: '=person' }, retry: 2 }], 'on-error': handler };
       await old.deploy({
         'package.yaml': "edition: 5\nlabels: { tenant: main, module: codes, version: '1' }",
-        'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: idempotent } }]',
+        'channels.yaml': 'channels: [{ name: work, transport: pull, task: { lost-lock: spends } }]',
         'flows/codes.yaml': JSON.stringify({
           variables: { person: { sensitive: true } },
           steps: [{ parallel: [[ask], [{ call: 'work', id: 'other', input: 'none' }]] }],
@@ -171,11 +168,47 @@ if (hasRelease('0.7.0'))
         retryable: false,
       });
       const engine = await replicas.upgradeFrom(old);
-      const attempts = async () =>
-        JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/attempts`)).body);
-      await eventually(async () => (await attempts()).includes('"E-[withheld]"'));
+      const attempts = JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/attempts`)).body);
+      assert.match(attempts, /"code":"\[withheld\]/);
+      assert.doesNotMatch(attempts, /q83920/);
 
       assert.equal((await engine.post(`/admin/instances/${instanceId}/retry`, {})).status, 200);
       const told = (await fetchBoth(engine)).find(({ elementId }) => elementId === 'tell');
       assert.deepEqual(told.body, { why: 'E-q83920' });
+    });
+
+if (hasRelease('0.8.0'))
+  for (const target of postgresqlOnly())
+    it('goes on adding up a sensitive variable that the iterations of 0.8.0 shared', async (t) => {
+      const release = releases.find(({ version }) => version === '0.8.0');
+      const replicas = await new MixedReplicas(release).create(target);
+      t.after(() => replicas.stop());
+      const old = await replicas.startOld();
+      await old.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: main, module: sums, version: '1' }",
+        'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: idempotent } }]',
+        'flows/sums.yaml': `
+inputs: { amounts: list<number> }
+variables: { total: { sensitive: true } }
+steps:
+  - for-each: amount
+    in: =amounts
+    one-by-one: true
+    steps:
+      - set: { total: '=(if total = null then 0 else total) + amount' }
+      - { call: work, id: each, input: { total: =total } }
+  - { call: work, id: last, input: { total: =total } }`,
+      });
+      const start = (replica) =>
+        replica.post('/sutra/processes/sums/start', { variables: { amounts: [1, 20] } });
+      await start(old);
+      const engine = await replicas.upgradeFrom(old);
+      const totals = [];
+      while (totals.length < 6) {
+        if (totals.length === 3) await start(engine);
+        const task = await engine.fetchTask('work');
+        totals.push(task.body.total);
+        await engine.complete(task, {});
+      }
+      assert.deepEqual(totals, [1, 21, 21, 1, 21, 21]);
     });

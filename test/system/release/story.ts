@@ -15,6 +15,8 @@ export interface Story {
   readonly name: string;
   /** The format of the first release that can tell it. Default: 1. */
   readonly format?: number;
+  /** The format of the last release that can tell it, if a later one no longer stores that state. */
+  readonly lastFormat?: number;
   /** Lines of `flows/<name>.yaml` below `steps:`. */
   readonly steps?: string;
   /** Other files of the package, by path. */
@@ -23,6 +25,8 @@ export interface Story {
   readonly movesByItself?: true;
   /** The peer answers the later build with this status from its start, before `finish` could set one. Default: 200. */
   readonly laterPeerStatus?: number;
+  /** Its package has secrets, so only a revealer sees the data of an instance from before format 9. */
+  readonly hasSecrets?: true;
   /** Its instance ends as terminated. */
   readonly isCancelled?: true;
   /** Runs on the release. Gives the instance's `id`, and whatever else a client would remember. Default: starts the process. */

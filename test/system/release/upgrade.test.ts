@@ -50,6 +50,16 @@ function cutTo(recorded: Json, actual: Json): Json {
 /** Entries without a turn describe the present state of tasks and deliveries. */
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
+const withoutData = ({ turn, event, elementId }: Json): Json => ({ turn, event, elementId });
+
+/** Checks that a reader sees no variable, and returns the instance with those that a revealer gets. */
+async function revealed(client: Client, id: string): Promise<Json> {
+  const instance = await client.instance(id);
+  assert.deepEqual([instance.variables, instance.unlistedBy], [{}, '*']);
+  const { variables } = await client.post(`/sutra/instances/${id}/reveal`, { reason: 'after the upgrade' });
+  return { ...instance, variables };
+}
+
 /**
  * Every run opens the plain dumps of every release. The other databases cost more, so without `--full` only those of the first
  * release, which pass every migration, and of the last are opened. One of each kind is also opened after today's build has
@@ -124,10 +134,13 @@ for (const release of releases) {
           const story = told.find((each) => each.name === name);
           assert.ok(story !== undefined, 'the story of a released fixture must stay');
           const client = new Client(stage.url, name, stage.peer);
+          const isWithheld = story.hasSecrets === true && release.format < 9;
+          const read = () => (isWithheld ? revealed(client, kept.id) : client.instance(kept.id));
           if (instance !== undefined && !story.movesByItself) {
             // Whether a lock has run out depends on the date.
             const { openTasks: _, ...lasting } = instance;
-            assert.deepEqual(cutTo(lasting, await client.instance(kept.id)), lasting);
+            if (isWithheld && 'hiddenVariables' in lasting) lasting.hiddenVariables = [];
+            assert.deepEqual(cutTo(lasting, await read()), lasting);
           }
 
           await story.finish(client, kept);
@@ -135,13 +148,19 @@ for (const release of releases) {
 
           let last: Json;
           await eventually(
-            async () => (last = await client.instance(kept.id)).status !== 'running',
+            async () => (last = await read()).status !== 'running',
             () => JSON.stringify(last),
           );
           assert.equal(last.status, 'completed', JSON.stringify(last.failure));
-          const variables = Object.keys(story.variables).map((key) => [key, last.variables[key]]);
-          assert.deepEqual(Object.fromEntries(variables), story.variables);
-          const turns = turnsOf(history);
+          // An undefined variable is one that readers do not see.
+          const expected = Object.entries(story.variables).filter(
+            ([, value]) => !isWithheld || value !== undefined,
+          );
+          assert.deepEqual(
+            expected.map(([key]) => [key, last.variables[key]]),
+            expected,
+          );
+          const turns = isWithheld ? turnsOf(history).map(withoutData) : turnsOf(history);
           const { entries } = await client.get(`/sutra/instances/${kept.id}/history`);
           assert.deepEqual(cutTo(turns, turnsOf(entries).slice(0, turns.length)), turns);
         });

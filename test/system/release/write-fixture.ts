@@ -33,7 +33,9 @@ assert.ok(missing.length > 0, `${target} is complete, and a release's fixture is
 
 function storiesOf(fixtureName: string): readonly Story[] {
   if (fixtureName === OLDER_FLOWS) return stories.filter((story) => olderFlowStories.includes(story));
-  return stories.filter(({ format = 1 }) => format <= listed.format);
+  return stories.filter(
+    ({ format = 1, lastFormat = Infinity }) => format <= listed.format && listed.format <= lastFormat,
+  );
 }
 
 /** Gives the notes as JSON. */

@@ -6,13 +6,14 @@
  * process or sub-process to that scope. Source: BPMN 2.0.2 §10.4.1 (item-aware elements).
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
-import type { ActivityData, DataMapping, VariableDeclaration } from '../../../model/model.ts';
+import type { ActivityData, DataMapping } from '../../../model/model.ts';
+import type { VariableDeclaration } from '../../../model/variables/variable-declaration.ts';
 import { type DataIndex, dataIndexOf, type DataItem, isPlaceholder } from '../data-index.ts';
 import { semanticsOf } from '../vendor-semantics.ts';
 import { associationsOf, type Direction, readAssociation, variableNameOf } from './associations.ts';
 import { bpmnChildren, qChild, type ReadContext } from './context.ts';
-import { readVariables } from './q.ts';
 import { readStore } from './store.ts';
+import { readVariables } from './variables.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
@@ -63,11 +64,11 @@ export function readScopeVariables(
     } else if (isScopeVariable(index, item)) {
       const name = variableNameOf(index, item);
       if (name !== null) {
-        variables.set(name, Object.freeze({ name, type: null, isSensitive: false, isTransient: false }));
+        variables.set(name, Object.freeze({ name, type: null, isTransient: false }));
       }
     }
   }
-  readVariables(context, scope).forEach((declaration, name) => variables.set(name, declaration));
+  for (const declaration of readVariables(context, scope)) variables.set(declaration.name, declaration);
   return variables;
 }
 

@@ -1,7 +1,6 @@
 /** Reads q: elements whose form was checked (`check/q.ts`) into the model. */
 import { parseDuration } from '../../../../base/iso8601.ts';
-import type { XmlElement } from '../../../data/xml/document.ts';
-import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
+import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { schemaNameOf } from '../../../model/messaging.ts';
 import type {
@@ -12,7 +11,6 @@ import type {
   ReplyDefinition,
   SendDefinition,
   SourceDefinition,
-  VariableDeclaration,
 } from '../../../model/model.ts';
 import { REPORTED } from '../expressions.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
@@ -170,36 +168,6 @@ export function readTimeoutMs(element: XmlElement): number | null {
   const timeout = qChild(element, 'timeout');
   const duration = timeout === null ? null : parseDuration(attributeOf(timeout, 'duration') ?? '');
   return duration?.ok === true ? duration.ms : null;
-}
-
-export function readVariables(
-  context: ReadContext,
-  process: XmlElement,
-): ReadonlyMap<string, VariableDeclaration> {
-  const variables = qChildren(process, 'variables').flatMap((list) =>
-    list.children.filter((child) => child.namespace === Q_NAMESPACE && child.localName === 'variable'),
-  );
-  checkUnique(context, variables, (name) => name);
-  return new Map(
-    variables.map((variable) => {
-      const name = attributeOf(variable, 'name') ?? '';
-      const isSubjectKey = attributeOf(variable, 'subjectKey') === 'true';
-      if (isSubjectKey && attributeOf(variable, 'transient') === 'true') {
-        const message = `the variable ${shown(name)} is transient, so it is never stored and cannot be a subject key`;
-        context.report.error('SUTRA.Q.VALUE_INVALID', variable, message);
-      }
-      const declaration: VariableDeclaration = {
-        name,
-        type: attributeOf(variable, 'type'),
-        isSensitive: attributeOf(variable, 'sensitive') === 'true',
-        isTransient: attributeOf(variable, 'transient') === 'true',
-        ...(attributeOf(variable, 'sensitive') === 'false' && { isOpen: true }),
-        ...(isSubjectKey && { isSubjectKey }),
-        ...(attributeOf(variable, 'perRun') === 'true' && { isPerRun: true }),
-      };
-      return [name, Object.freeze(declaration)] as const;
-    }),
-  );
 }
 
 /** Reports q elements that have no meaning at this node, although they may stand on elements of its kind. */

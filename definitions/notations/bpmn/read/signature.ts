@@ -37,8 +37,7 @@ export function readSignature(
       isOptional,
       place: placeOf(context, element),
     });
-    if (!declared.has(name))
-      variables.set(name, { name, type: null, isSensitive: false, isTransient: false });
+    if (!declared.has(name)) variables.set(name, { name, type: null, isTransient: false });
   }
   return { inputs, variables, ...(result && { result: readFields(context, result) }) };
 }

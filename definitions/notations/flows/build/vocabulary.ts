@@ -33,10 +33,11 @@ export function signatureOf(make: ElementMaker, { inputs, result, place }: Flow)
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;
   if (first === undefined) return [];
-  const each = variables.map(({ name, type, ...flags }) =>
+  const each = variables.map(({ name, type, shows = null, ...flags }) =>
     make.q('variable', name, {
       name,
       type,
+      shows,
       ...byFlag('attribute', ({ field }) =>
         field in flags ? generated(name.place, String(flags[field])) : null,
       ),

@@ -469,10 +469,11 @@ function thrown({ code, when }: { readonly code: Written; readonly when: Written
   return mapping(['code', code.text], ['when', feel(when)]);
 }
 
-function variable({ name, type, ...flags }: FlowVariable): readonly [string, Yaml] {
+function variable({ name, type, shows, ...flags }: FlowVariable): readonly [string, Yaml] {
   const settings = shortIfOne('type', [
     ['type', text(type)],
     ...variableFlags.map(({ key, field }) => [key, flags[field]] as const),
+    ['shows', shows?.text.trim().split(/\s+/)],
   ]);
   return [name.text, settings];
 }

@@ -5,7 +5,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { FeelSyntaxError } from '../../../feel.ts';
 import { MARKS } from '../../../model/intended.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
-import { isVariableName, valueProblem } from '../../bpmn/q-values.ts';
+import { isFieldPath, isVariableName, valueProblem } from '../../bpmn/q-values.ts';
 import { sharedExpression } from '../../bpmn/shared-parts.ts';
 import { either, listOf, mapped, named, type Kind as YamlKind } from '../../yaml/kinds.ts';
 import { flag, indexOf } from '../../yaml/scalars.ts';
@@ -153,6 +153,16 @@ export const path: Kind<Written> = {
     const text = readString(value, path.what, true);
     if (text === null || text.text.split('.').every(isVariableName)) return text;
     return value.invalid(`${value.what} is ${shown(text.text)}; write ${path.what}`);
+  },
+};
+
+export const field: Kind<Written> = {
+  what: 'a field or a dotted path, as charge.status',
+  schema: SHORT_TEXT,
+  read: (value) => {
+    const text = readString(value, field.what);
+    if (text === null || isFieldPath(text.text)) return text;
+    return value.invalid(`${value.what} is ${shown(text.text)}; write ${field.what}`);
   },
 };
 

@@ -1,5 +1,5 @@
 /** The lists and short forms of flows. Each reads as null if one of its parts is invalid. */
-import type { Written } from '../../../data/xml/source-text.ts';
+import { joined, type Written } from '../../../data/xml/source-text.ts';
 import { either, mapped, shortOrLong } from '../../yaml/kinds.ts';
 import type { Pair } from '../flow.ts';
 import type { Kind } from './kinds.ts';
@@ -76,4 +76,15 @@ export function pairs(what: string, key: Kind<Written>): Kind<readonly Pair[]> {
   return mapped(entriesOf(what, key, anyValue), (entries) =>
     entries.map(([name, value]): Pair => ({ name, value })),
   );
+}
+
+/** Joins the texts with spaces, which is how `q:retry` lists them. */
+export function spaced(texts: readonly Written[]): Written | null {
+  const [first] = texts;
+  return first === undefined
+    ? null
+    : joined(
+        first,
+        texts.flatMap((text, index) => (index === 0 ? [text] : [' ', text])),
+      );
 }

@@ -1,5 +1,5 @@
 /** `retry` of a call. A mapping with `max-attempts` repeats the whole call; every other form retries its task or HTTP request. */
-import { joined, type Written } from '../../../data/xml/source-text.ts';
+import type { Written } from '../../../data/xml/source-text.ts';
 import { MAX_MULTIPLIER, PRESET_NAMES } from '../../../model/backoff.ts';
 import { MAX_ATTEMPTS } from '../../../model/retry.ts';
 import { form, optional, required } from '../../yaml/forms.ts';
@@ -14,7 +14,7 @@ import {
   type Kind,
   type StepsReader,
 } from './kinds.ts';
-import { list } from './lists.ts';
+import { list, spaced } from './lists.ts';
 
 /** Creates the reader of a number. The range goes only into the JSON Schema, and is enforced later with the BPMN model. */
 function number(what: string, type: 'integer' | 'number', minimum: number, maximum: number): Kind<Written> {
@@ -114,14 +114,3 @@ export const retry: Kind<FlowRetry | FlowTaskRetry> = named<FlowRetry | FlowTask
     return written && { place, settings: { ...UNSET, [key]: written } };
   },
 });
-
-/** Joins the texts with spaces, which is how `q:retry` lists them. */
-function spaced(texts: readonly Written[]): Written | null {
-  const [first] = texts;
-  return first === undefined
-    ? null
-    : joined(
-        first,
-        texts.flatMap((text, index) => (index === 0 ? [text] : [' ', text])),
-      );
-}

@@ -34,7 +34,10 @@ export function placesAround(what: string): readonly KeyPlace[] {
     ['to a for-each around this step', ['collect', 'one-by-one', 'at-once']],
     ['to a case of a choose around this step', ['when']],
     ['under task of the channel, in channels.yaml', verb === 'call' || verb === 'send' ? TASK_KEYS : []],
-    ['under a variable in variables, at the top of the file', variableFlags.map(({ key }) => key)],
+    [
+      'under a variable in variables, at the top of the file',
+      [...variableFlags.map(({ key }) => key), 'shows'],
+    ],
   ];
 }
 

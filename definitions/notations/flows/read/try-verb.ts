@@ -107,7 +107,7 @@ export const tryVerb = verb({
   options: {
     'on-error': optional(
       onError,
-      'Handles the errors of `fail` and `throws`, the BPMN errors that workers report, and SUTRA.CALL.TIMEOUT.',
+      'Handles the errors of `fail` and `throws`, the BPMN errors that workers report, and SUTRA.CALL.TIMEOUT. Only a handler that names SUTRA.CALL.OUTCOME_UNKNOWN takes that error.',
     ),
     'on-timeout': optional(onTimeout, 'Runs if the steps have not finished in time.'),
     'on-escalation': optional(onEscalation, 'Handles an `escalate` among the steps.'),

@@ -8,8 +8,8 @@ import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
 import type { FlowInput, FlowVariable, Verb } from '../flow.ts';
 import { byFlag, readVariableFlags } from '../variable-flags.ts';
-import { id, intended, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
-import { entriesOf, pairs, shortOr } from './lists.ts';
+import { field, id, intended, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
+import { entriesOf, list, pairs, shortOr, spaced } from './lists.ts';
 import { breakVerb, choose, forEach, next, parallel, repeat, rethrow } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
 import { userTask } from './user-task-verb.ts';
@@ -66,8 +66,12 @@ const variableSettings = shortOr<Omit<FlowVariable, 'name'>>(
     form({
       type: optional(name, 'It has no effect, and gets a warning.'),
       ...byFlag('key', ({ about }) => optional(flag, about)),
+      shows: optional(list(field, 'field'), 'The fields that are shown even if the value is hidden.'),
     }),
-    (values) => ({ type: values.type, ...readVariableFlags(({ key }) => values[key]) }),
+    (values) => {
+      const shows = spaced(values.shows ?? []);
+      return { type: values.type, ...readVariableFlags(({ key }) => values[key]), ...(shows && { shows }) };
+    },
   ),
 );
 
@@ -110,7 +114,10 @@ export const flowForm = {
       pairs('a mapping of names to values', name),
       'The value that the flow returns, as in `{ paymentId: =payment.id }`. It needs `inputs`.',
     ),
-    variables: optional(variables, 'Declared variables, by name. They start as null.'),
+    variables: optional(
+      variables,
+      'Declared variables, by name. They start as null. An entry with only `sensitive` or `shows` declares no variable.',
+    ),
     steps: required(topSteps, 'The steps, which run from top to bottom.'),
   },
   rules: {},

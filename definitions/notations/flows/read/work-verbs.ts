@@ -65,7 +65,10 @@ export const call = verb({
     ...callFields,
     input: optional(requestInput, 'The input, by name, or none. Default: all visible variables.'),
     ...requestFields,
-    timeout: optional(duration, 'After this time, the call fails with the error SUTRA.CALL.TIMEOUT.'),
+    timeout: optional(
+      duration,
+      'After this time, the call fails with the error SUTRA.CALL.TIMEOUT. If its channel has an effect and it has no undo steps, its outcome is settled first.',
+    ),
     retry: optional(
       retry,
       'How often, and after which delays, the call is tried when its worker or its HTTP request fails.',

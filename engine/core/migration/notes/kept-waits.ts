@@ -1,7 +1,7 @@
 /** Describes the timers, user tasks and requests that a migration keeps although their definitions change, and the timers that it begins. */
 import { shellWord } from '../../../../base/quote-text.ts';
 import { DEFAULT_TERMS } from '../../../../definitions/model/task-contract.ts';
-import { requestOf } from '../../compensation/interrupted-calls.ts';
+import { requestOf } from '../../calls/guarded-calls.ts';
 import { channelsAt } from '../../semantics/send.ts';
 import type { Wait, WaitOf } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';

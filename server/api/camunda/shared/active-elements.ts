@@ -1,5 +1,6 @@
 /** Describes an instance's position as Camunda does, by a tree of the elements that have a token. It holds no variables. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { shownName } from '../../../../engine/core/secrets/event-names.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import type { Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
 
@@ -20,7 +21,7 @@ export interface Subscription {
   readonly waitId: number;
   readonly elementId: string;
   readonly eventType: 'message' | 'signal' | 'conditional';
-  /** The name of the message or signal. A model may compute it from a sensitive value. */
+  /** The name of the message or signal, as readers get it. */
   readonly eventName: string | null;
 }
 
@@ -75,8 +76,9 @@ export function activeElementsOf(snapshot: Snapshot, callId: number): ActiveElem
     const place = { waitId: wait.id, elementId: wait.elementId };
     if (wait.kind === 'timer') timers.push({ dueAt: new Date(wait.dueAtMs), ...place });
     if (wait.kind === 'message')
-      subscriptions.push({ eventType: 'message', eventName: wait.channel, ...place });
-    if (wait.kind === 'signal') subscriptions.push({ eventType: 'signal', eventName: wait.name, ...place });
+      subscriptions.push({ eventType: 'message', eventName: shownName(wait.channel, wait), ...place });
+    if (wait.kind === 'signal')
+      subscriptions.push({ eventType: 'signal', eventName: shownName(wait.name, wait), ...place });
     if (wait.kind === 'condition')
       subscriptions.push({ eventType: 'conditional', eventName: null, ...place });
   }

@@ -1,8 +1,6 @@
 /** Reads instances for the Camunda APIs, and hides sensitive data by the rules of `views/instance-view.ts`. */
-import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
+import { type Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-import type { SensitiveValues } from '../../../../engine/core/hiding/sensitive-values.ts';
-import { sensitiveValuesOf } from '../../../../engine/core/hiding/snapshot-values.ts';
 import { callIdsOf } from '../../../../engine/core/state/called-instance.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
@@ -16,7 +14,8 @@ import {
 } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
-import { copyFilter, snapshotView, revealsSensitive, type ScopeView } from '../../views/instance-view.ts';
+import { scopesOf } from '../../views/instance-scopes.ts';
+import { snapshotView, type ScopeView } from '../../views/instance-view.ts';
 import { countsFromZero, shiftLoopCounter } from '../../views/loop-variables.ts';
 import { activeElementsOf, type ActiveElements } from './active-elements.ts';
 import { calledAmong, type InstanceRef } from './instance-ids.ts';
@@ -30,14 +29,10 @@ export interface InstanceReading {
   readonly summary: InstanceSummary;
   /** The instance's process, or undefined if this replica cannot read the model. */
   readonly process: ProcessDefinition | undefined;
-  /** The process's own variables, without the sensitive ones. All are withheld, as null, if the model cannot be read. */
+  /** The process's own variables, without those that are hidden even in part. They are null if the model cannot be read. */
   readonly variables: Context | null;
-  /** Drops the variables that hold a sensitive value. Views call it, but the result of a start keeps those variables. */
-  readonly withoutCopies: (variables: Context, innerScopeId?: number) => Context;
-  /** Masks the sensitive values in a string, such as a computed name. */
-  readonly redact: (text: string) => string;
-  /** Whether the variable is sensitive, so that no search may match the instance by its value. */
-  readonly isSecret: (name: string) => boolean;
+  /** All of the process's own variables. They are only for correlating a message, and for the answer to the instance's starter. */
+  readonly realVariables: Context;
   /** The scopes of sub-processes, loops and inline called processes, including those in the snapshot parts that were read. */
   readonly scopes: readonly ScopeView[];
   /** One entry for each message wait of the root and of all called instances in it. */
@@ -108,37 +103,44 @@ async function readingOf(
   call: CalledInstanceRow | null,
 ): Promise<InstanceReading> {
   const processOf = await processesOf(deps, snapshot);
-  const view = snapshotView(snapshot, processOf, 'kept');
+  const view = snapshotView(snapshot, processOf);
   const [callId, callIdOf] = [call?.callId ?? 0, callIdsOf(snapshot)];
   const own = call === null ? view : view.scopes.find(({ id }) => id === callId);
   const summary = call === null ? root : calledSummary(root, call, own !== undefined);
   const process = processOf(summary.deploymentId, summary.processId) ?? undefined;
-  const asSeen = (stored: Context | null): Context | null =>
-    stored !== null && countsFromZero(process) ? shiftLoopCounter(stored, -1) : stored;
+  const asSeen = (variables: Context): Context =>
+    countsFromZero(process) ? shiftLoopCounter(variables, -1) : variables;
+  const stored = new Map(scopesOf(snapshot).map(({ id, variables }) => [id, variables]));
+  const storedAt = (scopeId: number): Context => stored.get(scopeId) ?? {};
   // A `loopCounter` of the root's own scope is an ordinary variable.
-  const variables = call === null ? view.variables : asSeen(own === undefined ? {} : own.variables);
-  let filter: ReturnType<typeof copyFilter> | undefined;
-  let values: SensitiveValues | undefined;
+  const asOwn = (variables: Context): Context => (call === null ? variables : asSeen(variables));
+  const shown = own === undefined ? {} : own.variables;
   return {
     ref: { instanceId: root.id, callId },
     parentId: call?.parentId ?? null,
     summary,
     process,
-    variables,
-    isSecret: (name) =>
-      revealsSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
-    withoutCopies: (shown, scopeId = callId) => (filter ??= copyFilter(snapshot, processOf))(shown, scopeId),
-    redact: (text) => (values ??= sensitiveValuesOf(snapshot, processOf)).redact(text),
+    variables: shown && asOwn(withoutMasked(shown, storedAt(callId))),
+    realVariables: asOwn(storedAt(callId)),
     scopes: view.scopes
       .filter(
         ({ id, parentId, called }) =>
           id !== callId && callIdOf(called === null ? (parentId ?? 0) : id) === callId,
       )
-      .map((scope) => ({ ...scope, variables: asSeen(scope.variables) })),
+      .map((scope) => ({
+        ...scope,
+        variables: scope.variables && asSeen(withoutMasked(scope.variables, storedAt(scope.id))),
+      })),
     messageWaits: messageWaits(snapshot, callIdOf),
     active: () => activeElementsOf(snapshot, callId),
     scopeCount: view.scopes.length + 1,
   };
+}
+
+/** Camunda's typed values cannot be masked in part, so a variable with a hidden part is left out. */
+function withoutMasked(shown: Context, stored: Context): Context {
+  if (shown === stored) return shown;
+  return Object.fromEntries(Object.entries(shown).filter(([name, value]) => value === stored[name]));
 }
 
 /** Summarises a called instance. A running one has its root's status. `isRunning` is from the snapshot, which is newer. */

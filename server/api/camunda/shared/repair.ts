@@ -14,13 +14,11 @@ export async function repair(
   { kind, rootId, subjectId }: FoundIncident,
 ): Promise<void> {
   if (kind === 'outcome-unknown') {
-    const message = `A retry cannot tell whether the interrupted call had its effect. Undo the call or let it go with \`sutra instance resolve ${rootId} <call>\`.`;
+    const message = `A retry cannot tell whether the call had its effect. Look it up as the incident says, then run \`sutra instance resolve ${rootId} <call>\`.`;
     throw new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
   }
   if (subjectId === null) {
-    await instances
-      .by(caller.principal)
-      .run(rootId, { kind: 'retry', leavesDoubt: true }, 'retried by a client of Camunda');
+    await instances.by(caller.principal).run(rootId, { kind: 'retry' }, 'retried by a client of Camunda');
     return;
   }
   if ((await readDeliveryState(database, subjectId))?.needsDecision === true)

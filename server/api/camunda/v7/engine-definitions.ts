@@ -211,7 +211,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
     }),
     links: [{ method: 'GET', href: hrefOf(request, `process-instance/${instanceId}`), rel: 'self' }],
     ...(request.body.flag('withVariablesInReturn') === true
-      ? { variables: writeVariables(withSentTimes(process.rules, reading?.variables ?? variables)) }
+      ? { variables: writeVariables(withSentTimes(process.rules, reading?.realVariables ?? variables)) }
       : {}),
   };
   return jsonAnswer(200, view);

@@ -129,10 +129,7 @@ export function idsWithVariables(
   ids: readonly string[],
   conditions: readonly VariableCondition[],
 ): Promise<ReadonlySet<string>> {
-  return idsWhere(services, ids, ({ variables, withoutCopies }) => {
-    const shown = withoutCopies(variables ?? {});
-    return conditions.every((holds) => holds(shown));
-  });
+  return idsWhere(services, ids, ({ variables }) => conditions.every((holds) => holds(variables ?? {})));
 }
 
 async function idsWhere(

@@ -399,7 +399,9 @@ async function resultView(
   const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
   const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
-  const shown = isShown ? reading.withoutCopies(reading.variables ?? {}) : {};
+  // Whoever has started the instance gets a reply. Any other sender reads the variables of somebody else's instance.
+  const variables = kind === 'ProcessDefinition' ? reading?.realVariables : reading?.variables;
+  const shown = isShown ? (variables ?? {}) : {};
   const instance =
     kind === 'Execution' || reading === undefined ? null : await liveInstanceView(services, reading.summary);
   return {

@@ -1,7 +1,6 @@
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import type { TraceContext } from '../../../../base/http/trace-context.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
@@ -16,7 +15,6 @@ import { tooWide } from '../shared/camunda-route.ts';
 import { clientIdOf, type InstanceRef } from '../shared/instance-ids.ts';
 import { instanceStates } from '../shared/instance-reading.ts';
 import { exists, isIn } from '../shared/lists/listing.ts';
-import { requestInvalid } from './camunda-request.ts';
 import { MAX_COMPARED } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
@@ -77,10 +75,8 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 }
 
 /**
- * Returns one entry for each matching wait. A correlation key that is sensitive never matches, or a sender could guess its value.
- * If no other wait matches, such a message is refused, so that it is neither dropped nor starts a second instance.
- * So is a message for all, because a result can make a variable sensitive in some instances only.
- * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, SUTRA.COMPAT.REQUEST_INVALID
+ * Returns one entry for each matching wait. Correlation keys are compared with the real variables, also hidden ones.
+ * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE
  */
 export async function findWaits(
   services: Services,
@@ -95,25 +91,18 @@ export async function findWaits(
   const conditions = equalToAll(withoutNotes(keys));
   const found: FoundWait[] = [];
   const calledIds = new Set<string>();
-  const secretKeys = new Set<string>();
-  const strictKeys = new Set<string>();
   const search = async (among: readonly string[]): Promise<void> => {
-    for await (const { ref, summary, variables, messageWaits, isSecret } of instanceStates(services, among)) {
+    for await (const { ref, summary, variables, realVariables, messageWaits } of instanceStates(
+      services,
+      among,
+    )) {
       if (summary.status !== 'running') continue;
-      const secret = Object.keys(keys).find(isSecret);
-      const fits = conditions.every((holds) => holds(variables ?? {}));
-      const mayFit = (): boolean => {
-        const shown = Object.fromEntries(Object.entries(keys).filter(([name]) => !isSecret(name)));
-        return equalToAll(withoutNotes(shown)).every((holds) => holds(variables ?? {}));
-      };
+      const fits = conditions.every((holds) => holds(realVariables));
       for (const wait of messageWaits) {
         const module = moduleOf.get(wait.deploymentId);
         if (wait.channel !== channel || module === undefined) continue;
         if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
-        if (wait.callId !== ref.callId) continue;
-        if (secret !== undefined) secretKeys.add(secret);
-        if (secret !== undefined && isForAll && mayFit()) strictKeys.add(secret);
-        if (secret !== undefined || !fits) continue;
+        if (wait.callId !== ref.callId || !fits) continue;
         const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
         found.push({ ...ref, tenant: summary.tenant, module, shownBytes });
       }
@@ -122,12 +111,7 @@ export async function findWaits(
   await search(ids);
   // Without an instance id or a business key, only root instances have been searched so far, so search the called ones too.
   if (processInstanceId === null && businessKey === null) await search(bounded([...calledIds]));
-  const [secret] = found.length > 0 ? strictKeys : secretKeys;
-  if (secret === undefined) return found;
-  throw requestInvalid(
-    `correlationKeys.${quoteText(secret)}`,
-    'holds a sensitive value, by which no instance is found; send the businessKey or another key',
-  );
+  return found;
 }
 
 /** Finds the instances that may be waiting for the message. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
@@ -146,7 +130,7 @@ async function candidatesOf(
     isIn('tenant', ...deployments.map(({ tenant }) => tenant)),
   ];
   if (processInstanceId !== null) conditions.push(isIn('instanceId', processInstanceId));
-  if (businessKey !== null) conditions.push(isIn('currentBusinessKey', businessKey));
+  if (businessKey !== null) conditions.push(isIn('messageBusinessKey', businessKey));
   // The search needs no scope, because the waits are matched with the deployments, which are in scope.
   const found = await instanceTable.find(database, { scope: null, conditions, orders: [] }, 0, limit);
   return bounded(found.map(({ id }) => id));

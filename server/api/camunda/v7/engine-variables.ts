@@ -55,7 +55,7 @@ type ReadCall = CamundaCall<unknown, CamundaFields>;
 async function getAll(services: Services, { params: { id = '' }, query }: ReadCall): Promise<Answer> {
   const deserialises = query.flag('deserializeValues') === true;
   const reading = await requireLive(services, id, 'Execution');
-  const variables = reading.withoutCopies(ofProcess(reading));
+  const variables = ofProcess(reading);
   return jsonAnswer(200, writeVariables(variables, null, deserialises));
 }
 
@@ -168,13 +168,12 @@ async function requireVariable(
   { id = '', name = '' }: PathParams,
 ): Promise<FoundVariable> {
   const reading = await requireLive(services, id, 'Execution');
-  const own = reading.withoutCopies(ofProcess(reading));
+  const own = ofProcess(reading);
   if (isNote(name)) throw variableNotFound(name);
   if (Object.hasOwn(own, name)) return { name, variables: own, reading };
   // Fall back to the newest inner scope that has the variable, which belongs to a running activity.
   const holder = reading.scopes.findLast(
-    (scope) =>
-      scope.variables !== null && Object.hasOwn(reading.withoutCopies(scope.variables, scope.id), name),
+    (scope) => scope.variables !== null && Object.hasOwn(scope.variables, name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
   return { name, variables: holder.variables, reading };

@@ -108,7 +108,7 @@ async function lockedViews(
 ): Promise<readonly unknown[]> {
   if (tasks.length === 0) return [];
   const [keys, reports] = await Promise.all([
-    businessKeysOf(services.database, [...new Set(tasks.map(clientIdOfTask))]),
+    businessKeysOf(services.database, [...new Set(tasks.map(clientIdOfTask))], 'value'),
     readTaskErrors(
       services.database,
       tasks.map(({ id }) => id),

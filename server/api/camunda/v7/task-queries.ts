@@ -1,7 +1,8 @@
 /** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-import { shownText } from '../../../../engine/core/hiding/hidden-spans.ts';
+import { UNKNOWN } from '../../../../engine/core/secrets/mark.ts';
+import { withheldText } from '../../../../engine/core/secrets/masking.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
 import {
@@ -15,7 +16,7 @@ import {
 } from '../../../../engine/store/camunda/tasks.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { readSensitiveData } from '../../views/sensitive-data.ts';
+import { hasOldSecrets } from '../../views/old-secrets.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOfTask, resolveInstances } from '../shared/instance-ids.ts';
 import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
@@ -101,11 +102,16 @@ async function getErrorDetails(services: Services, { params }: CamundaCall): Pro
   const id = taskIdOf(params);
   const errors = (await readTaskErrors(services.database, [id])).get(id);
   if (errors === undefined) throw taskUnknown(id);
-  const lastErrorDetails = shownText(errors.lastErrorDetails, errors.hiddenError?.details);
+  const { lastErrorDetails: reported, hiddenBy } = errors;
+  const lastErrorDetails = reported === null || hiddenBy === null ? reported : withheldText(hiddenBy);
   if (lastErrorDetails === null) return noContent;
   const { instanceId, deploymentId } = await readTask(services, id, null);
-  const sensitive = await readSensitiveData(services, instanceId, deploymentId);
-  return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(sensitive.text(lastErrorDetails)));
+  const isOld = await hasOldSecrets(services, { instanceId, deploymentId });
+  return bytesAnswer(
+    200,
+    'text/plain; charset=utf-8',
+    Buffer.from(isOld ? withheldText(UNKNOWN) : lastErrorDetails),
+  );
 }
 
 async function listTopicNames({ database }: Services, { query: fields, scope }: SearchCall): Promise<Answer> {

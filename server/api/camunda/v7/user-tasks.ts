@@ -44,9 +44,10 @@ export const userTaskRoutes = [
     { grant, showsNoPayloads: true, body: bodyFields([...FILTERS, 'sorting']) },
     count,
   ),
-  get('', [], async (task, tasks, _query, services) =>
-    taskView(services, task, (await tasks.read(task)).description),
-  ),
+  get('', [], async (task, tasks, _query, services) => {
+    const { title = task.name, description } = await tasks.open(task);
+    return taskView(services, { ...task, name: title }, description);
+  }),
   get('/variables', ['deserializeValues'], variablesOf),
   route(
     'GET',
@@ -100,11 +101,15 @@ function post(
   );
 }
 
+async function shownVariables(tasks: UserTasks, task: UserTaskRow): Promise<Context> {
+  const reading = await tasks.read(task);
+  return { ...(await tasks.open(task, reading)).shown, ...reading.loopVariables };
+}
+
 async function variablesOf(task: UserTaskRow, tasks: UserTasks, query: CamundaFields): Promise<object> {
   const names = query.texts('variableNames');
-  const { shown, loopVariables } = await tasks.read(task);
   return writeVariables(
-    { ...shown, ...loopVariables },
+    await shownVariables(tasks, task),
     names && new Set(names),
     query.flag('deserializeValues') === true,
   );
@@ -113,11 +118,9 @@ async function variablesOf(task: UserTaskRow, tasks: UserTasks, query: CamundaFi
 async function getVariable(services: Services, call: CamundaCall<unknown, CamundaFields>): Promise<Answer> {
   const { name = '' } = call.params;
   const tasks = new UserTasks(services, call);
-  const { shown, loopVariables } = await tasks.read(await tasks.find(userTaskIdOf(call)));
+  const shown = await shownVariables(tasks, await tasks.find(userTaskIdOf(call)));
   const deserialises = call.query.flag('deserializeValue') === true;
-  const [variable] = Object.values(
-    writeVariables({ ...shown, ...loopVariables }, new Set([name]), deserialises),
-  );
+  const [variable] = Object.values(writeVariables(shown, new Set([name]), deserialises));
   if (variable === undefined) throw notFound(`task variable with name ${name.slice(0, 200)} does not exist`);
   return jsonAnswer(200, variable);
 }

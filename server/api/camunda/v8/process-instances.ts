@@ -105,9 +105,9 @@ function byVariables(filter: RequestBody, field: string): readonly Criterion<Fou
     const [name, isWanted] = [entry.text('name'), textTest(entry, 'value')];
     if (!entry.has('value')) throw entry.refusal('value', 'is required');
     return {
-      holdsIn: ({ variables, scopes, withoutCopies }) =>
-        [{ id: undefined, variables }, ...scopes].some((own) => {
-          const value = ownProperty(withoutCopies(own.variables ?? {}, own.id), name);
+      holdsIn: ({ variables, scopes }) =>
+        [{ variables }, ...scopes].some((own) => {
+          const value = ownProperty(own.variables ?? {}, name);
           return value !== undefined && isWanted(toPlainJson(value));
         }),
     };

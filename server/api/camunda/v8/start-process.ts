@@ -256,7 +256,7 @@ async function resultOf(
   fetchVariables: readonly string[],
 ): Promise<Context> {
   const reading = await readInstanceState(services, instanceId);
-  const variables = withSentTimes(reading?.process?.rules, reading?.variables ?? null);
+  const variables = withSentTimes(reading?.process?.rules, reading?.realVariables ?? null);
   if (variables === null) {
     throw new EngineError(
       'SUTRA.COMPAT.NOT_COMPLETED',

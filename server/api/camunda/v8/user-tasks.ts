@@ -6,6 +6,7 @@ import {
   isUserName,
   USER_TASK_SETTINGS,
 } from '../../../../definitions/model/user-task.ts';
+import { WITHHELD_TEXT } from '../../../../engine/core/secrets/masking.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type {
   UserTaskFilter,
@@ -83,7 +84,9 @@ async function getTask(services: Services, call: CamundaCall): Promise<Answer> {
   const filter = { ids: [id], outcomes: Object.values(OUTCOMES) };
   const [task] = (await tasks.list(filter, { order: 'created', limit: 1, cursor: null })).rows;
   if (task === undefined) throw taskNotFound(id);
-  return answerOf(services, call, ownerOf(task), await taskView(services, task));
+  const isHidden = task.name === WITHHELD_TEXT && task.outcome === 'open';
+  const { title = task.name } = isHidden ? await tasks.open(task) : {};
+  return answerOf(services, call, ownerOf(task), await taskView(services, { ...task, name: title }));
 }
 
 function ownerOf({ deploymentId, instanceId }: UserTaskRow): Owner {
@@ -116,7 +119,9 @@ async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
 async function searchVariables(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   for (const name of SEARCH)
     call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
-  const [task, { shown, scopes, snapshot }] = await read(services, call);
+  const [task, taskReading] = await read(services, call);
+  const { scopes, snapshot } = taskReading;
+  const { shown } = await new UserTasks(services, call).open(task, taskReading);
   const { tenant, instanceId: rootId, callId } = task;
   const place = { tenant, rootId, callId, instanceId: clientIdOf(rootId, callId) };
   const { ownerOf: elementWith, elementOf } = activeElementsOf(snapshot, callId);

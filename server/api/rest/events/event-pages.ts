@@ -9,6 +9,7 @@ import { MemoryGate } from '../../../../base/memory-gate.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../../../definitions/data/values/value.ts';
+import { WITHHELD_TEXT } from '../../../../engine/core/secrets/masking.ts';
 import { type SensitiveDeps } from '../../../../engine/intake/instance-secrets.ts';
 import {
   PAGE_BYTES,
@@ -17,8 +18,7 @@ import {
   type StreamOwner,
   type StreamRow,
 } from '../../../../engine/store/instances/events.ts';
-import { instancesExist } from '../../../../engine/store/instances/instances.ts';
-import { hasSensitivePackage, readSensitiveData } from '../../views/sensitive-data.ts';
+import { hasOldSecrets } from '../../views/old-secrets.ts';
 import { journalOf, type JournalEntry } from '../../views/timeline.ts';
 import { END_INDEX, idOf, type Position } from './event-ids.ts';
 
@@ -32,7 +32,6 @@ export interface Page {
 }
 
 type Fields = Readonly<Record<string, unknown>> & { readonly type: string };
-type Mask = (value: Value) => Value;
 
 /** Followers take at most this many connections of the pool from turns. */
 const CONCURRENT_READS = 2;
@@ -56,7 +55,7 @@ export class EventPages {
         if (rows.length === 0)
           return { text: '', next: { turn: head.turn, number: head.number + 1, index: 0 } };
         const hasValues = rows.some(({ facts }) => facts?.type === 'published');
-        return pageOf(rows, from, hasValues ? await this.#maskOf(stream) : unmasked);
+        return pageOf(rows, from, hasValues && (await this.#hidesValues(stream)));
       } finally {
         leave();
         this.#reading.delete(key);
@@ -64,28 +63,20 @@ export class EventPages {
     });
   }
 
-  /** Sensitive values are found by the instance's variables. Once those are deleted, any value may be sensitive. */
-  async #maskOf({ id, instanceId, deploymentId }: Followed): Promise<Mask> {
-    if (id !== instanceId) return unmasked;
-    // Published values are masked when they are stored, so a stream does not ask the database for new packages.
-    const check = (): Promise<boolean> => Promise.resolve(hasSensitivePackage(this.#deps));
-    const data = await readSensitiveData(this.#deps, id, deploymentId, null, check);
-    if (data.isEmpty && (deploymentId !== null || !hasSensitivePackage(this.#deps))) return unmasked;
-    if (!(await instancesExist(this.#deps.database, [id])).has(id)) return () => '[withheld]';
-    return (value) => (typeof value === 'string' ? data.text(value) : data.value(value));
+  /** A published value is hidden when it is stored, unless an earlier release stored it. A job has no secrets. */
+  async #hidesValues({ id, instanceId, deploymentId }: Followed): Promise<boolean> {
+    return id === instanceId && hasOldSecrets(this.#deps, { instanceId, deploymentId });
   }
 }
 
-const unmasked: Mask = (value) => value;
-
 /** A page also ends within a row, because one turn can have a hundred thousand entries. */
-function pageOf(rows: readonly StreamRow[], from: Position, mask: Mask): Page {
+function pageOf(rows: readonly StreamRow[], from: Position, hidesValues: boolean): Page {
   let text = '';
   let next = from;
   for (const row of rows) {
     const { turn, number, at } = row;
     const first = turn === from.turn && number === from.number ? from.index : 0;
-    for (const [index, fields] of eventsOf(row, mask).entries()) {
+    for (const [index, fields] of eventsOf(row, hidesValues).entries()) {
       if (index < first) continue;
       if (fields.type === 'ended')
         return { text: text + eventText({ turn, number, index: END_INDEX }, { at, ...fields }), next: null };
@@ -103,13 +94,13 @@ export function eventText(position: Position, { type, ...fields }: Fields): stri
   return `id: ${id}\ndata: ${toPlainJson({ id, type, ...fields })}\n\n`;
 }
 
-function eventsOf({ facts, taskId, data }: StreamRow, mask: Mask): readonly Fields[] {
+function eventsOf({ facts, taskId, data }: StreamRow, hidesValues: boolean): readonly Fields[] {
   if (facts === null) return journalOf(data ?? '').flatMap(eventsOfEntry);
   const fields = taskId === null ? facts : { ...facts, taskId };
   if (data === null) return [fields];
   const parsed = parseExactJsonText(data);
   const values = (parsed.ok ? parsed.value : []) as readonly Value[];
-  return values.map((value) => ({ ...fields, value: mask(value) }));
+  return values.map((value) => ({ ...fields, value: hidesValues ? WITHHELD_TEXT : value }));
 }
 
 /** The events of an entry are numbered in this order. So that old ids stay valid, a release must not add one before another. */

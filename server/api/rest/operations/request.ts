@@ -13,12 +13,12 @@ import type { Grant } from '../../http/grants.ts';
 import { requireJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import { instanceFilter } from '../instance-list.ts';
+import { cancelCommand, cancelFields, checkCancel } from '../repair/cancel.ts';
 import { migrateFields } from '../repair/migrate.ts';
 import { moveFields } from '../repair/move.ts';
 import { rerunChoicesOf, rerunFields } from '../repair/rerun.ts';
 import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
-import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
 
 export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'] as const;
 
@@ -71,7 +71,7 @@ const fields = object({
   check: whole(MAX_CHECKED)
     .optional()
     .describe(
-      'A dry run also tries the action on so many instances, the newest first. With `compensate` and for a rerun, the default is 1,000.',
+      'A dry run also tries the action on so many instances, the newest first. For a cancellation and a rerun, the default is 1,000.',
     ),
   reason,
   limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
@@ -92,11 +92,14 @@ const fields = object({
   elements: migrateFields.elements.optional(),
   moves: moveFields.moves.optional(),
   variables: moveFields.variables.optional(),
-  compensate,
+  abandon: cancelFields.abandon.describe('As for the cancellation or the move of one instance.'),
+  compensate: cancelFields.compensate,
   ...rerunFields,
 });
 
-const schema = fields.transform((given, context) => {
+const schema = fields.check(checkCancel).transform((given, context) => {
+  if (given.abandon !== undefined && given.action !== 'cancel' && given.action !== 'move')
+    return refuse(context, { reason: 'belongs to the actions cancel and move' }, 'abandon');
   for (const [field, action] of Object.entries(OWN_FIELDS)) {
     if (action !== given.action && (Reflect.get(given, field) ?? null) !== null)
       return refuse(context, { reason: `belongs to the action ${action}` }, field);
@@ -125,10 +128,11 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunComma
     return deploymentId === undefined
       ? 'deploymentId'
       : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), accepted: accept };
-  if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables, leavesDoubt: true };
-  return kind === 'cancel'
-    ? { kind, reason: given.reason ?? DEFAULT_REASON, compensates: given.compensate }
-    : { kind, leavesDoubt: true };
+  if (kind === 'move')
+    return moves === undefined
+      ? 'moves'
+      : { kind, moves, variables, ...(given.abandon === true && { abandons: true }) };
+  return kind === 'cancel' ? cancelCommand(given) : { kind };
 }
 
 export type OperationRequest = z.output<typeof schema> & { readonly json: string };
@@ -141,11 +145,24 @@ const MAX_REQUEST_BYTES = 256 * 1024;
 export const operationBody = {
   ...body,
   read: (exchange: Exchange, maxBytes: number) => body.read(exchange, Math.min(maxBytes, MAX_REQUEST_BYTES)),
-  parse: (decoded: unknown): OperationRequest => ({ ...body.parse(decoded), json: toPlainJson(decoded) }),
+  parse: (decoded: unknown): OperationRequest => {
+    const request = body.parse(decoded);
+    const isUndoing = request.action === 'cancel' && request.abandon !== true;
+    return {
+      ...request,
+      json: toPlainJson(isUndoing ? { ...(decoded as object), compensate: true } : decoded),
+    };
+  },
 };
 
 export function storedRequest(json: string): OperationRequest {
-  return { ...body.parse(requireJson(parseExactJsonText(json))), json };
+  return { ...body.parse(readStored(json)), json };
+}
+
+/** A stored cancellation runs the undo steps only if it has `compensate: true`, so one that release 0.8.0 began keeps its meaning. */
+function readStored(json: string): Record<string, unknown> {
+  const { compensate, ...given } = requireJson(parseExactJsonText(json)) as Record<string, unknown>;
+  return given['action'] === 'cancel' && compensate !== true ? { ...given, abandon: true } : given;
 }
 
 /** Returns the grant that a bulk action needs, which is the same as for that action on one instance. */
@@ -175,7 +192,7 @@ const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value']
 
 /** Returns the part of a request that others may read. It needs no schema, so a replica also shows the requests of a newer release. */
 export function shownRequest(json: string, showsData: boolean): Readonly<Record<string, unknown>> {
-  const given = requireJson(parseExactJsonText(json)) as Record<string, object | undefined>;
+  const given = readStored(json) as Record<string, object | undefined>;
   const { filter = {}, reason = null, deploymentId = null, moves = null } = given;
   const shown = Object.entries(filter).map(
     ([key, value]: [string, unknown]) =>
@@ -187,6 +204,6 @@ export function shownRequest(json: string, showsData: boolean): Readonly<Record<
     deploymentId,
     moves,
     ...('from' in given && { from: given['from'] }),
-    ...('compensate' in given && { compensate: given['compensate'] }),
+    ...('abandon' in given && { abandon: given['abandon'] }),
   };
 }

@@ -27,7 +27,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { keptView } from '../../views/erasure-view.ts';
-import { secretsCheck } from '../../views/sensitive-data.ts';
+import { mayHaveSecrets } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { ADMIN_CODES } from '../openapi.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -97,6 +97,7 @@ export const operationRoutes: readonly RestRoute[] = [
         limit,
         deploymentId,
         moves,
+        ...(body.abandon === true && { abandon: true }),
         ...rerunChoicesOf(body),
       };
     },
@@ -116,7 +117,7 @@ export const operationRoutes: readonly RestRoute[] = [
       const { limit, cursor, ...filter } = call.query;
       const page = { limit, cursor };
       const { rows, nextCursor } = await listOperations(services.database, accessOf(call), filter, page);
-      const hidesData = await secretsCheck(services)();
+      const hidesData = await mayHaveSecrets(services);
       return jsonAnswer(200, { operations: rows.map((row) => summaryOf(row, hidesData)), nextCursor });
     },
   }),
@@ -225,7 +226,7 @@ async function dryRun(
 ): Promise<Answer> {
   const scope = reachOf(granted, request);
   // Only a dry turn can name the undo steps that a cancellation would leave, or the effects that a rerun would repeat.
-  const { action, compensate, check = compensate === true || action === 'rerun' ? MAX_CHECKED : 0 } = request;
+  const { action, check = action === 'cancel' || action === 'rerun' ? MAX_CHECKED : 0 } = request;
   const timeLimit = (ms: number): (() => boolean) => {
     const until = performance.now() + ms;
     return () => performance.now() < until && !signal.aborted;
@@ -337,7 +338,7 @@ async function viewOf(call: OperationCall, services: Services, id: string): Prom
     : null;
   const failures = operation.failed === 0 ? [] : await countItemFailures(services.database, operation.id);
   const reasons = failures.map(({ code, count }) => ({ code, count, meaning: meaningOf(code) }));
-  return { ...summaryOf(operation, await secretsCheck(services)()), reasons, ...(list && keptView(list)) };
+  return { ...summaryOf(operation, await mayHaveSecrets(services)), reasons, ...(list && keptView(list)) };
 }
 
 function itemView({ refusal, warnings, notes, ...item }: ItemRow): object {

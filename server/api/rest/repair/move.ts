@@ -2,7 +2,7 @@
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
-import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
+import { dryRun, flag, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from '../routes/instances.ts';
 
@@ -20,7 +20,15 @@ export const moveFields = {
   variables: variables.describe('Written first, as seen from the process itself.'),
 };
 
-const request = object({ ...moveFields, variables: moveFields.variables.default({}), reason, dryRun });
+const request = object({
+  ...moveFields,
+  variables: moveFields.variables.default({}),
+  abandon: flag.describe(
+    'The move may interrupt calls that can have their effect. Nothing awaits or undoes them; `warnings` names them.',
+  ),
+  reason,
+  dryRun,
+});
 
 export const moveRoute = defineRoute({
   method: 'POST',
@@ -38,6 +46,7 @@ export const moveRoute = defineRoute({
   },
   codes: [
     ...COMMAND_CODES,
+    'SUTRA.CORE.CALL_UNSETTLED',
     'SUTRA.CORE.MOVE_TOKEN_MISSING',
     'SUTRA.CORE.MOVE_TOKEN_AMBIGUOUS',
     'SUTRA.CORE.MOVE_TOKEN_COMPENSATES',
@@ -47,11 +56,21 @@ export const moveRoute = defineRoute({
     'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
     'SUTRA.CORE.TYPE_NOT_KEPT',
   ],
-  auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
+  auditDetail: ({ body }) => ({
+    moves: body.moves,
+    isDryRun: body.dryRun,
+    ...(body.abandon && { abandon: true }),
+  }),
   handle: (call, { instances }) => {
-    const { moves, variables } = call.body;
-    return answerCommand(instances, call, { kind: 'move', moves, variables }, call.body, {
-      isDryRun: false,
-    });
+    const { moves, variables, abandon } = call.body;
+    return answerCommand(
+      instances,
+      call,
+      { kind: 'move', moves, variables, ...(abandon && { abandons: true }) },
+      call.body,
+      {
+        isDryRun: false,
+      },
+    );
   },
 });

@@ -2,10 +2,12 @@
 import { DEPLOYMENT_CODES } from '../../../../base/operate/acceptable.ts';
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
+import { undecidedDelivery } from '../../errors/undecided-delivery.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
 import {
+  callRefusal,
   deliveryCodes,
   addressWarning,
   expiryWarning,
@@ -26,7 +28,7 @@ import { object, orNull } from '../request-fields.ts';
 import { resolveDeliveryRoute } from '../resolve-delivery.ts';
 import { defineRoute, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
-import { contractRoutes } from './contracts.ts';
+import { contractRoutes, keepTaskDoubt } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
 
 const deployRoute = defineRoute({
@@ -117,16 +119,18 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     query: {
       keepDoubt: q.flag(
-        'A request in doubt with `effect: once`, an expired key or a changed address is not sent, and raises its incident again. Use it for retries of many.',
+        'Sends no request that could do its work twice. One in doubt with `effect: once` or an expired key is refused, and one with a changed address raises its incident again. Use it for retries of many.',
       ),
     },
     refusedInBody: ['keepDoubt'],
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
-    codes: deliveryCodes,
+    codes: [...deliveryCodes, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN'],
     handle: async ({ params, query }, services) => {
       const before = await readDeliveryState(services.database, params.id);
       const isOpen = before?.state === 'open';
       if (isOpen && before.effect === 'once' && query.keepDoubt !== true) throw hasteRefusal(params.id);
+      if (!isOpen && before?.needsDecision === true && query.keepDoubt === true)
+        throw undecidedDelivery(params.id);
       const { id, ...rest } =
         (await retryDelivery(services, params.id, isOpen || query.keepDoubt === true)) ??
         (await refuse(services, params.id, true));
@@ -151,13 +155,14 @@ const deliveryRoutes: readonly RestRoute[] = [
     grant: 'operate',
     operationId: 'discardDelivery',
     tag: 'admin',
-    summary:
-      'Removes a delivery that is out of attempts; an instance that waits for its answer keeps waiting.',
+    summary: 'Removes a send that is out of attempts. The request of a call is refused: retry or resolve it.',
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
-    codes: deliveryCodes,
+    codes: [...deliveryCodes, 'SUTRA.DELIVERY.CALL_WAITS'],
     handle: async ({ params }, services) => {
       const { database, log } = services;
+      if ((await readDeliveryState(database, params.id))?.expectsAnswer === true)
+        throw callRefusal(params.id);
       const { id, ...rest } =
         (await discardDelivery(database, params.id)) ?? (await refuse(services, params.id));
       log.info('outbox.delivery-discarded', { deliveryId: id, transport: rest.transport });
@@ -206,11 +211,15 @@ function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
       tag: 'admin',
       summary: 'Gives new attempts to a task that is out of attempts, so that workers fetch it again.',
       params: { id: taskId },
+      query: { keepDoubt: keepTaskDoubt },
+      refusedInBody: ['keepDoubt'],
       body: { ...rearm, parse: (decoded) => rearm.parse(decoded ?? {}) },
       answers: { 200: jsonDoc('Fetchable again.', 'RearmAnswer') },
-      codes,
-      handle: async ({ params: { id }, body }) =>
-        jsonAnswer(200, { taskId: id, ...(await tasks.rearm(id, body.retries)), status: 'PENDING' }),
+      codes: [...codes, 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN'],
+      handle: async ({ params: { id }, query, body }) => {
+        const place = await tasks.rearm(id, body.retries, query.keepDoubt === true);
+        return jsonAnswer(200, { taskId: id, ...place, status: 'PENDING' });
+      },
     }),
     defineRoute({
       method: 'DELETE',
@@ -219,7 +228,7 @@ function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
       grant: 'operate',
       operationId: 'discardTask',
       tag: 'admin',
-      summary: 'Removes a task, whatever its state; its instance keeps waiting.',
+      summary: 'Removes a task; its instance keeps waiting. The task of a guarded call is refused.',
       params: { id: taskId },
       answers: { 200: jsonDoc('Removed.', 'DiscardAnswer') },
       codes,

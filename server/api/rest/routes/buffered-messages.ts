@@ -2,7 +2,7 @@
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { messageKeyView } from '../../views/message-keys.ts';
+import { sightOf } from '../../views/message-keys.ts';
 import { catchUpWithPackages } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -29,12 +29,16 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
         paging,
       );
       await catchUpWithPackages(services);
-      const shown = messageKeyView(services, caller.scope('admin'));
-      const messages = rows.map((row) => ({
-        ...row,
-        correlationKeys: row.correlationKeys.map((key) => shown(row, key)),
-        dedupKey: shown(row, row.dedupKey),
-      }));
+      const messages = rows.flatMap(({ headers, ...row }) => {
+        const { areKeysHidden, shownKey } = sightOf(services, caller.scope('admin'), { ...row, headers });
+        // A filter must not confirm a guess of a hidden key.
+        if (areKeysHidden && typeof filter.correlationKey === 'string') return [];
+        return {
+          ...row,
+          correlationKeys: row.correlationKeys.map(shownKey),
+          dedupKey: shownKey(row.dedupKey),
+        };
+      });
       return jsonAnswer(200, { messages, nextCursor });
     },
   }),

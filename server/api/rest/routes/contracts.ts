@@ -11,12 +11,17 @@ import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tas
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
 import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
 import { resolveCallRoute } from '../resolve-call.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { name, taskBody, taskId } from '../tasks/task-requests.ts';
 import { resultFields, resultOf } from '../tasks/task-result.ts';
 import { COMMAND_CODES } from './instances.ts';
+
+export const keepTaskDoubt = q.flag(
+  'A task with `effect: once` that may have had its effect is refused. Use it for retries of many.',
+);
 
 export const MAX_LISTED_ATTEMPTS = 1_000;
 
@@ -72,8 +77,10 @@ export const contractRoutes: readonly RestRoute[] = [
     summary:
       'Replaces a task that is out of attempts by a new one, with a new idempotency key and an input from the current variables.',
     params: { id: taskId },
+    query: { keepDoubt: keepTaskDoubt },
     answers: { 200: jsonDoc('The task is gone, and its call has made a new one.', 'RenewAnswer') },
     codes: [
+      'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
       'SUTRA.EXTERNAL_TASK.NOT_FOUND',
       'SUTRA.EXTERNAL_TASK.WITHDRAWN',
       'SUTRA.EXTERNAL_TASK.BLOCKED',
@@ -83,8 +90,8 @@ export const contractRoutes: readonly RestRoute[] = [
       'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
       'SUTRA.INTAKE.INSTANCE_BUSY',
     ],
-    handle: async ({ params: { id }, caller }, { tasks }) => {
-      const place = await tasks.renew(id, caller.principal?.name ?? null);
+    handle: async ({ params: { id }, query, caller }, { tasks }) => {
+      const place = await tasks.renew(id, caller.principal?.name ?? null, query.keepDoubt === true);
       return jsonAnswer(200, { taskId: id, ...place, status: 'REPLACED' });
     },
   }),
@@ -95,7 +102,8 @@ export const contractRoutes: readonly RestRoute[] = [
     grant: 'admin',
     operationId: 'blockInstance',
     tag: 'admin',
-    summary: 'Stops an instance permanently and ends the locks of its tasks. It can then only be cancelled.',
+    summary:
+      'Stops an instance permanently and ends the locks of its tasks. It can then only be cancelled with `abandon`.',
     params: instanceParams,
     body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
     answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },

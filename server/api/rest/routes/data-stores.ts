@@ -8,7 +8,7 @@ import { withNamedTypes, withTypesOf, type NamedTypes } from '../../../../engine
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
+import { covers, type Scope } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
   listDataRecords,
@@ -19,7 +19,7 @@ import {
 } from '../../../../engine/store/queries/records.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { catchUpWithPackages, sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import { catchUpWithPackages, modelsHiddenFrom, shownRecord } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -78,11 +78,15 @@ export const dataStoreRoutes: readonly RestRoute[] = [
     handle: async ({ params, query, scope, caller }, services) => {
       const tenant = tenantOfStore(services, scope, query.tenant, params.store);
       const name = { tenant, ...params };
-      const record = await readDataRecord(services.database, name);
-      if (record === null) throw recordNotFound(name);
+      const row = await readDataRecord(services.database, name);
+      if (row === null) throw recordNotFound(name);
+      const { secrets, ...record } = row;
+      const stored = parseWithValues(record.value) as Value;
+      const administered = caller.scope('admin');
+      if (covers(administered, { tenant, module: null, channels: null })) return recordAnswer(record);
       await catchUpWithPackages(services);
-      const sensitive = sensitiveDataOfModule(services, caller.scope('admin'), name.tenant, null);
-      const value = sensitive.payload(parseWithValues(record.value) as Value, [`store:${name.store}`]);
+      const models = modelsHiddenFrom(services, administered, tenant, null);
+      const value = shownRecord(models, name.store, stored, secrets);
       return jsonAnswer(200, { ...record, value });
     },
   }),

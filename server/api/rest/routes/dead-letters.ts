@@ -7,6 +7,9 @@ import { parseExactJson } from '../../../../definitions/data/values/exact-json.t
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import { UNAWAITED_HEADER } from '../../../../engine/codec/decode.ts';
+import { MARKS_HEADER } from '../../../../engine/codec/sender-marks.ts';
+import { UNKNOWN } from '../../../../engine/core/secrets/mark.ts';
+import { withheld } from '../../../../engine/core/secrets/masking.ts';
 import type { LetterCorrection } from '../../../../engine/intake/dead-letters.ts';
 import {
   listDeadLetters,
@@ -15,8 +18,8 @@ import {
 } from '../../../../engine/store/queries/dead-letters.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import { messageKeyView } from '../../views/message-keys.ts';
-import { catchUpWithPackages, sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import { sightOf } from '../../views/message-keys.ts';
+import { catchUpWithPackages } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -84,8 +87,10 @@ export const deadLetterRoutes: readonly RestRoute[] = [
       const [filter, paging] = q.splitPage(query);
       const page = await listDeadLetters(services.database, { scope, ...filter }, paging);
       await catchUpWithPackages(services);
-      const shown = messageKeyView(services, caller.scope('admin'));
-      const deadLetters = page.rows.map((row) => ({ ...row, messageKey: shown(row, row.messageKey) }));
+      const deadLetters = page.rows.map(({ headers, ...row }) => {
+        const { shownKey } = sightOf(services, caller.scope('admin'), { ...row, headers });
+        return { ...row, messageKey: shownKey(row.messageKey) };
+      });
       return jsonAnswer(200, { deadLetters, nextCursor: page.nextCursor });
     },
   }),
@@ -104,18 +109,13 @@ export const deadLetterRoutes: readonly RestRoute[] = [
       const letter = await readDeadLetter(database, deadLetterId);
       if (letter !== null) {
         await catchUpWithPackages({ database, deployments });
-        const sensitive = sensitiveDataOfModule(
+        const { isContentHidden, shownKey } = sightOf(
           { database, deployments },
           caller.scope('admin'),
-          letter.tenant,
-          letter.module,
+          letter,
         );
-        if (sensitive.isEmpty) return jsonAnswer(200, letterView(letter));
-        const shown = messageKeyView({ database, deployments }, caller.scope('admin'));
-        return jsonAnswer(200, {
-          ...withheldLetterView(letter),
-          messageKey: shown(letter, letter.messageKey),
-        });
+        const view = isContentHidden ? withheldLetterView(letter) : letterView(letter);
+        return jsonAnswer(200, { ...view, messageKey: shownKey(letter.messageKey) });
       }
       throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
         attributes: { deadLetterId },
@@ -163,14 +163,14 @@ export const deadLetterRoutes: readonly RestRoute[] = [
   }),
 ];
 
-/** Shows a dead letter without its headers and body. It may have any shape, so its sensitive parts cannot be found by name. */
+/** Shows a dead letter without its headers and body. */
 function withheldLetterView({ trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {
-  return { ...letter, headers: {}, body: { withheld: '*' } };
+  return { ...letter, headers: {}, body: withheld(UNKNOWN) };
 }
 
-/** Shows a dead letter with its body as JSON, a string or base64. The trigger's index and the engine's mark are internal, and are left out. */
+/** Shows a dead letter with its body as JSON, a string or base64. The trigger's index and the engine's headers are internal, and are left out. */
 function letterView({ body, trigger: _trigger, ...stored }: DeadLetterRow): Record<string, unknown> {
-  const { [UNAWAITED_HEADER]: _mark, ...headers } = stored.headers;
+  const { [UNAWAITED_HEADER]: _mark, [MARKS_HEADER]: _marks, ...headers } = stored.headers;
   const letter = { ...stored, headers };
   if (letter.kind === 'signal') return { ...letter, body: parseWithValues(body.toString('utf8')) };
   if (letter.kind === 'timer') return letter;

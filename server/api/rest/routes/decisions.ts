@@ -6,8 +6,9 @@ import { isInScope } from '../../../../engine/ports/scope.ts';
 import { readHistory, readInstance } from '../../../../engine/store/queries/instances.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { decisionView } from '../../views/decision-view.ts';
+import { decisionView, withoutDecisionValues } from '../../views/decision-view.ts';
 import { evaluateDecision, modelsWithDecisions } from '../../views/evaluate-decision.ts';
+import { hasOldSecrets } from '../../views/old-secrets.ts';
 import { entriesOf } from '../../views/timeline.ts';
 import * as about from '../concerns.ts';
 import { instanceParams, nameOf } from '../path-parameters.ts';
@@ -43,13 +44,15 @@ export const decisionsRoute = defineRoute({
     200: jsonDoc('A page of decisions. It may be empty and still have a `nextCursor`.', 'DecisionPage'),
   },
   codes: ['SUTRA.INSTANCE.NOT_FOUND'],
-  handle: async ({ params: { id }, query: { fromTurn, cursor }, scope }, { database, deployments }) => {
+  handle: async ({ params: { id }, query: { fromTurn, cursor }, scope }, services) => {
+    const { database, deployments } = services;
     // The cursor has the last turn that was fully listed, and how many decisions of the next turn were already returned.
     const [afterTurn = 0, skipped = 0] =
       cursor === null ? [fromTurn - 1] : decodeCursor(LIST, cursor, [PART, PART]).map(Number);
     const turns = await readHistory(database, id, afterTurn, PAGE_TURNS);
     if (turns.length === 0 && cursor === null && (await readInstance(database, id)) === null)
       throw instanceNotFound(id);
+    const isHidden = await hasOldSecrets(services, { instanceId: id });
     const decisions: object[] = [];
     const answer = (next: readonly number[] | null): ReturnType<typeof jsonAnswer> =>
       jsonAnswer(200, {
@@ -64,7 +67,12 @@ export const decisionsRoute = defineRoute({
         if (decisions.length === PAGE_DECISIONS) return answer([row.turn - 1, index]);
         const model = await deployments.model(String(entry.detail['deploymentId']));
         // A call may have reached another module, whose tables the caller may not read.
-        decisions.push(decisionView(entry, model && isInScope(scope, model.identity) ? model : null));
+        decisions.push(
+          decisionView(
+            isHidden ? withoutDecisionValues(entry) : entry,
+            model && isInScope(scope, model.identity) ? model : null,
+          ),
+        );
       }
     }
     const last = turns.at(-1)?.turn;

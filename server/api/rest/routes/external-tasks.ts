@@ -2,9 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { listExternalTasks, readExternalTask } from '../../../../engine/store/queries/tasks.ts';
-import { partOfKey } from '../../../../engine/turns/implicit-key.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -56,19 +54,7 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a task id') },
     handle: async ({ params: { id } }, { database, deployments }) => {
       const task = await readExternalTask(database, id);
-      if (task !== null)
-        return jsonAnswer(
-          200,
-          taskView(
-            task,
-            await readSensitiveData(
-              { database, deployments },
-              task.instanceId,
-              task.deploymentId,
-              partOfKey(task.idempotencyKey),
-            ),
-          ),
-        );
+      if (task !== null) return jsonAnswer(200, taskView(task, await deployments.model(task.deploymentId)));
       throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `there is no task ${id}`, {
         attributes: { taskId: id },
       });

@@ -1,6 +1,4 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
-import { z } from 'zod';
-import { secretKeysOf } from '../../../../engine/core/hiding/snapshot-values.ts';
 import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
@@ -25,21 +23,15 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { completerOf, withPeople } from '../../user-tasks/acting.ts';
-import { checkedAtToken } from '../../user-tasks/submission.ts';
+import { answerAtToken } from '../../user-tasks/submission.ts';
 import { listedInstances } from '../../views/instance-tree.ts';
-import {
-  snapshotView,
-  withCallIncidents,
-  inputsToOmit,
-  keysView,
-  summaryView,
-} from '../../views/instance-view.ts';
-import { maskingOfRows, sensitiveDataIn } from '../../views/sensitive-data.ts';
+import { snapshotView, withCallIncidents, inputsToOmit, summaryView } from '../../views/instance-view.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { cancelCommand, cancelFields, checkCancel } from '../repair/cancel.ts';
 import { commandOnce } from '../repeated-commands.ts';
 import { dryRun, object, reason, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
@@ -52,13 +44,6 @@ type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 /** One answer shows this many runs of parallel multi-instance activities. It is a guess at how many a person can read. */
 const MAX_PARTS_SHOWN = 100;
 
-export const DEFAULT_REASON = 'cancelled by an operator';
-
-export const compensate = z
-  .boolean()
-  .optional()
-  .describe('The instance runs the undo steps that it owes, and ends after them.');
-
 interface PartsShown {
   readonly open: number;
   readonly listed: number;
@@ -66,7 +51,7 @@ interface PartsShown {
 }
 
 /** Adds one page of the instance's open parts to the snapshot, and counts all of them. */
-async function withParts(
+export async function withParts(
   { database }: InstanceDeps,
   snapshot: Snapshot,
   after: number,
@@ -146,23 +131,19 @@ export const instanceRoutes: readonly RestRoute[] = [
       if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
       const processOf = await processesOf(services, snapshot);
-      const view = snapshotView(snapshot, processOf, 'masked', inputsToOmit(snapshot));
-      // The snapshot cannot tell whether a key of a later turn is a secret.
-      const knownKeys = new Set(snapshot.aliases.map(({ value }) => value));
-      const keys = aliases.filter(({ value }) => knownKeys.has(value));
+      const view = snapshotView(snapshot, processOf, { omitted: inputsToOmit(snapshot) });
       const detail = {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...withCallIncidents(view, callIncidents),
         ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
         parts,
-        aliases: keysView(keys, secretKeysOf(snapshot, processOf)),
+        aliases,
         openTasks: openTasks.map(taskSummaryView),
         deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
           withPublicKey(row),
         ),
       };
-      if (!hasParts(snapshot)) maskingOfRows.set(detail, await sensitiveDataIn(services, snapshot));
       return jsonAnswer(200, detail);
     },
   }),
@@ -176,9 +157,9 @@ export const instanceRoutes: readonly RestRoute[] = [
     operationId: 'cancelInstance',
     tag: 'instances',
     summary:
-      'Ends the instance where it is; its tasks, timers and deliveries go with it. With `compensate` it runs its undo steps first.',
+      'Stops the instance, runs its undo steps, and ends it when its calls are settled. With `abandon` it ends at once, and its tasks, timers and deliveries go with it.',
     params: instanceParams,
-    body: jsonBody('CancelRequest', object({ reason, dryRun, compensate }), OPTIONAL),
+    body: jsonBody('CancelRequest', object({ reason, dryRun, ...cancelFields }).check(checkCancel), OPTIONAL),
     takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('Cancelled, now or by the same request with its `Idempotency-Key`.', 'CommandAnswer'),
@@ -186,13 +167,12 @@ export const instanceRoutes: readonly RestRoute[] = [
     codes: [...COMMAND_CODES, 'SUTRA.CORE.BLOCKED'],
     auditDetail: ({ body }) => ({
       ...(body.dryRun && { isDryRun: true }),
-      ...(body.compensate === true && { compensate: true }),
+      ...(body.abandon === true && { abandon: true }),
     }),
     handle: (call, services) => {
-      const why = call.body.reason ?? DEFAULT_REASON;
-      const command = { kind: 'cancel', reason: why, compensates: call.body.compensate } as const;
+      const command = cancelCommand(call.body);
       return commandOnce('cancel', call, services, (instances) =>
-        answerCommand(instances, call, command, { ...call.body, reason: why }),
+        answerCommand(instances, call, command, { ...call.body, reason: command.reason }),
       );
     },
   }),
@@ -217,9 +197,9 @@ export const instanceRoutes: readonly RestRoute[] = [
       const { database, instances, identity } = services;
       const { caller, params, body } = call;
       const { id: instanceId, tokenId } = params;
-      const written = await checkedAtToken(services, { instanceId, tokenId }, body.variables);
+      const answer = await answerAtToken(services, { instanceId, tokenId }, body.variables);
       const completer = caller.principal && completerOf(caller.principal, null);
-      const command = { kind: 'completeUserTask', tokenId, ...completer, variables: written } as const;
+      const command = { kind: 'completeUserTask', tokenId, ...completer, ...answer } as const;
       const instance = completer && (await readInstance(database, params.id));
       return answerCommand(
         instances,

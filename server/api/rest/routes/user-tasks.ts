@@ -141,7 +141,8 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
       const reading = await tasks.read(task);
-      const { description, excludedUsers, shown, hiddenVariables, form, place } = reading;
+      const { form, place } = reading;
+      const { title, description, excludedUsers, shown, hiddenVariables } = await tasks.open(task, reading);
       const earlierEntries = earlierEntriesOf(place, form, shown);
       const labels = [...variableLabelsAt(place)].filter(([path]) =>
         Object.hasOwn(shown, path.split('.')[0] ?? ''),
@@ -149,7 +150,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const yesOrNoFields = requiredBooleansOf(form?.jsonSchema ?? {});
       const source = form?.jsonSchema === null ? 'form' : 'json-schema';
       return jsonAnswer(200, {
-        ...taskView(task),
+        ...taskView({ ...task, name: title ?? task.name }),
         summary: await tasks.summary(task, reading),
         description,
         ...(excludedUsers && { excludedUsers }),

@@ -6,7 +6,6 @@ import { listExecutions } from '../../../../engine/store/queries/runs.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { previewView } from '../../views/run-view.ts';
-import { readSensitiveData } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
@@ -36,16 +35,12 @@ const previewRoute = defineRoute({
   codes: TASK_CODES,
   handle: async ({ params: { id }, scope }, services) => {
     const preview = await services.replays.preview(id);
-    const { tenant, module, instanceId, deploymentId } = preview.task;
+    const { tenant, module } = preview.task;
     const upgrades = preview.upgrades.filter(({ served }) =>
       isInScope(scope, { tenant, module, channel: served.channel.name }),
     );
     const executions = await listExecutions(services.database, [id], MAX_EXECUTIONS);
-    const sensitive = await readSensitiveData(services, instanceId, deploymentId);
-    return jsonAnswer(
-      200,
-      previewView({ ...preview, upgrades }, executions, (text) => sensitive.text(text)),
-    );
+    return jsonAnswer(200, previewView({ ...preview, upgrades }, executions));
   },
 });
 

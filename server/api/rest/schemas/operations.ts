@@ -42,7 +42,7 @@ const summary = {
   filter: { type: 'object' },
   deploymentId: orNull(text),
   moves: orNull(listOf(object({ from: text, 'tokenId?': orNull(count), to: text }))),
-  'compensate?': flag,
+  'abandon?': flag,
   'from?': text,
   reason: orNull(text),
   actor: { ...orNull(text), description: 'Who began it, or resumed it last.' },
@@ -133,13 +133,6 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
   TenantAdmission: object({
     tenant: text,
     warnings: { ...listOf(text), description: 'They name those whose grants for the name hold again.' },
-  }),
-  WithheldTexts: object({
-    tenant: text,
-    isDryRun: flag,
-    rowCount: { ...count, description: 'The rows that were withheld since the request without a cursor.' },
-    warnings: { ...listOf(text), description: 'The last answer says which old texts stay, and why.' },
-    nextCursor: orNull(text),
   }),
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),

@@ -36,6 +36,7 @@ import {
 import { problemSchemas } from './problem.ts';
 import { releaseSchemas } from './releases.ts';
 import { requestSchemas } from './requests.ts';
+import { revealSchemas } from './reveal.ts';
 import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
 import { startSchemas } from './starts.ts';
@@ -169,12 +170,30 @@ const deployments: Readonly<Record<string, Schema>> = {
 };
 
 const aliasValues = listOf(object({ name: text, value: text }));
+const hiddenFields = {
+  hiddenVariables: {
+    ...listOf(text),
+    description: 'The variables that are sensitive or came from a secret. Their values are not shown.',
+  },
+  'hiddenBy?': {
+    type: 'object',
+    additionalProperties: text,
+    description:
+      'For each hidden variable, the sensitive name from which it came, "[REDACTED]" for a redactor, or "*" if that is unknown. Absent in an instance without secrets.',
+  },
+  'unlistedBy?': {
+    ...text,
+    description:
+      'There may be further variables, whose names came from this secret. With "*", no variable is listed.',
+  },
+};
+
 const partId: Schema = {
   ...orNull(count),
   description: 'The part of the instance that holds it: one instance of a parallel multi-instance activity.',
 };
 const waitPreview = object({
-  kind: oneOf(['timer', 'message', 'call', 'user-task', 'signal', 'condition', 'ad-hoc']),
+  kind: oneOf(['timer', 'message', 'call', 'user-task', 'signal', 'condition', 'ad-hoc', 'hold']),
   elementId: text,
   tokenId: orNull(count),
 });
@@ -214,14 +233,10 @@ const instances: Readonly<Record<string, Schema>> = {
     ...instanceFields,
     version: { ...orNull(text), description: 'Of its package. Null: this replica cannot read it.' },
     variables: orNull({ type: 'object', description: 'Of the process itself; null when they are withheld.' }),
-    hiddenVariables: {
-      ...listOf(text),
-      description:
-        'The sensitive variables and their copies, whose values are never shown. A name that is itself a secret is "[withheld]".',
-    },
+    ...hiddenFields,
     'isCancelling?': {
       ...flag,
-      description: 'It was cancelled with compensation, and ends after its undo steps.',
+      description: 'It was cancelled, and ends when its undo steps are done and its calls are settled.',
     },
     areVariablesWithheld: { ...flag, description: 'The model cannot be read here, so none is shown.' },
     tokens: listOf(
@@ -253,7 +268,7 @@ const instances: Readonly<Record<string, Schema>> = {
         },
         partId,
         variables: orNull({ type: 'object' }),
-        hiddenVariables: listOf(text),
+        ...hiddenFields,
         'repeatedVariables?': {
           ...listOf(text),
           description: 'Left out to bound the answer: an earlier called process has the same large value.',
@@ -277,10 +292,11 @@ const instances: Readonly<Record<string, Schema>> = {
           awaitedUntil: orNull(instant),
           'isPastUndoing?': {
             ...flag,
-            description: 'Its undo steps can no longer run, so it can only be let go.',
+            description: 'No undo steps can run for it, so it can only be let go.',
           },
+          'hasSucceeded?': { ...flag, description: 'It has its incident because its work was done.' },
         },
-        'A call that was interrupted while it was under way, and that compensation has not dealt with yet.',
+        'A call that was interrupted while it was under way, or in doubt. It holds its flow until it has failed, has been undone or has been let go.',
       ),
     ),
     aliases: listOf(object({ name: text, value: text, isUnique: flag })),
@@ -313,6 +329,15 @@ const instances: Readonly<Record<string, Schema>> = {
           description: 'Its task is out of attempts, and has suspended the instance.',
         },
         'hasKeptOutcome?': { const: true, description: 'Its outcome waits until the instance runs again.' },
+        'isOverdue?': {
+          const: true,
+          description: 'Its timeout has passed, and its running attempt may finish.',
+        },
+        'incident?': {
+          ...oneOf(['overdue', 'unanswered']),
+          description:
+            'It has an incident of the kind `outcome-unknown`, whose `callNumber` is the `id` of this wait.',
+        },
         'acceptedWith?': {
           ...count,
           description: 'Its service has taken the request with this HTTP status, and has yet to respond.',
@@ -320,6 +345,19 @@ const instances: Readonly<Record<string, Schema>> = {
       }),
       object({ ...waitFields, kind: unionTag('signal'), name: text }),
       object({ ...waitFields, kind: oneOf(['user-task', 'condition', 'ad-hoc']) }),
+      object({
+        ...waitFields,
+        kind: unionTag('hold'),
+        before: {
+          ...oneOf(['request', 'end']),
+          description:
+            'The token waits before the request of its step, or before the end of its flow or iteration.',
+        },
+        callNumbers: {
+          ...listOf(count),
+          description: 'It goes on when these `interruptedCalls` are settled.',
+        },
+      }),
     ],
   },
   History: object({
@@ -538,6 +576,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...eventSchemas,
   ...dataStores,
   ...erasureSchemas,
+  ...revealSchemas,
   ...identitySchemas,
   ...statisticsSchemas,
   ...runSchemas,

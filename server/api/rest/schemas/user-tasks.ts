@@ -69,7 +69,11 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
     ...task,
     description: orNull(text),
     'excludedUsers?': listOf(text),
-    variables: { type: 'object', description: 'Those that the task sees, without the sensitive ones.' },
+    variables: {
+      type: 'object',
+      description:
+        'Those that the task sees. Only a caller who may complete it gets the hidden values that its form names.',
+    },
     hiddenVariables: listOf(text),
     form: orNull(
       object({

@@ -81,12 +81,13 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     createdAt: instant,
     'deadline?': {
       ...instant,
-      description: 'Absent: the call has none. No lock outlives it, unless the task is `undoable`.',
+      description:
+        'Absent: the call has none, or lets a running attempt finish. No lock outlives it, unless the task is `undoable`.',
     },
     'undoable?': {
       const: true,
       description:
-        'Compensation can undo this call. Report how the work ended, even after a request to stop.',
+        'The call is guarded, so its outcome matters. Report how the work ended, even after a request to stop.',
     },
     'needsResult?': {
       const: true,

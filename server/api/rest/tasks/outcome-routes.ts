@@ -4,7 +4,6 @@ import { invalidField, type TaskLimits } from '../../../../channels/pull/task-li
 import type { Failure, FailureOutcome } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import {
-  DOUBTS,
   FAILURE_KINDS,
   type LockProof,
   type TaskAnswer,
@@ -145,11 +144,10 @@ const failureFields = (limits: TaskLimits) => ({
   completionId: nullish(name),
   code: nullish(failureCode),
   outcome: nullish(z.enum(FAILURE_KINDS)).describe(
-    'What the attempt did at its target. Always send it. Without it, `effect: once` assumes that the attempt may have had an effect, ' +
-      'but compensation assumes that an `undoable` task had none, and skips its undo step.',
+    'What the attempt did at its target. Default: `unknown`, which means that it may have had its effect.',
   ),
-  doubt: nullish(z.enum(DOUBTS)).describe(
-    'For an `undoable` task: why the outcome is unknown. Default: unstated.',
+  doubt: nullish(z.enum(['unstated', 'unanswered', 'result-after-stop'])).describe(
+    'With `result-after-stop`, the work has given a result although it was told to stop. The other values change nothing.',
   ),
 });
 
@@ -174,7 +172,7 @@ function failureOf(id: string, worker: string, given: FailureFields): Failure {
     completionId: given.completionId,
     code: given.code,
     outcome: given.outcome,
-    doubt: given.doubt ?? undefined,
+    hasResultAfterStop: given.doubt === 'result-after-stop',
   };
 }
 

@@ -7,6 +7,7 @@ import { instantText } from '../../../../base/instant-text.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import {
   attemptDeadlineOf,
+  workerDeadlineOf,
   lockedAtMsOf,
   type LockedTask,
 } from '../../../../channels/pull/dispatch/claim-plan.ts';
@@ -67,7 +68,7 @@ function partsOf(task: LockedTask): readonly Uint8Array[] {
     lockExpiresAt: instantText(task.lockExpiresAt),
     createdAt: instantText(task.createdAt),
     // `JSON.stringify` omits the following fields when they are undefined.
-    deadline: task.deadline?.toISOString(),
+    deadline: workerDeadlineOf(task)?.toISOString(),
     undoable: task.policy.isUndoable,
     needsResult: task.needsResult || undefined,
     effect: task.terms.effect ?? 'unknown',

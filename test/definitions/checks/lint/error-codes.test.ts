@@ -7,6 +7,7 @@ function lint(steps, { errors = '[DECLINED]', called = '[{ fail: SOLD_OUT }]' } 
   const texts = {
     'package.yaml': 'labels: { tenant: a, module: b, version: c }',
     'channels.yaml': `channels: [{ name: charge, transport: pull, task: { errors: ${errors} } }, { name: any, transport: pull },
+      { name: keyed, transport: pull, task: { effect: idempotent, errors: [] } },
       { name: api, transport: http, bind: 'https://bank.invalid/', service: bank }]`,
     'flows/p.yaml': `steps: [${steps}]`,
     'flows/stock.yaml': `steps: ${called}`,
@@ -22,6 +23,7 @@ const tried = (steps, code) =>
   `{ id: ${code ?? 'all'}, try: [${steps}], on-error: { ${code ? `code: ${code}` : ''} } }`;
 const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
 const EXHAUSTED = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
+const UNKNOWN = 'SUTRA.CALL.OUTCOME_UNKNOWN';
 const undoable = (more) => `{ call: charge, ${more} compensate: [{ call: any }] }`;
 const undone = (step, code = '') => `{ try: [${step}], on-error: { ${code} steps: [{ compensate: all }] } }`;
 
@@ -35,6 +37,28 @@ for (const [name, steps, expected] of [
   [
     'a misspelt timeout',
     tried('{ call: any, timeout: P1D }', 'SUTRA.CALL.TIMOUT'),
+    ['ERROR_NEVER_THROWN', 'ERROR_NOT_CAUGHT'],
+  ],
+  ['an unknown outcome of a request', tried('{ call: api, timeout: P1D }', UNKNOWN), []],
+  ['an unknown outcome of a task', tried('{ call: keyed, timeout: P1D }', UNKNOWN), []],
+  [
+    'an unknown outcome past a handler for all errors',
+    tried(tried('{ call: keyed, retry: 2 }'), UNKNOWN),
+    [],
+  ],
+  [
+    'an unknown outcome without an effect',
+    tried('{ call: any, timeout: P1D }', UNKNOWN),
+    ['ERROR_NEVER_THROWN'],
+  ],
+  [
+    'an unknown outcome of a call with undo steps',
+    undone('{ call: api, timeout: P1D, compensate: [{ call: any }] }', `code: ${UNKNOWN},`),
+    ['ERROR_NEVER_THROWN'],
+  ],
+  [
+    'a misspelt unknown outcome',
+    tried('{ call: keyed }', 'SUTRA.CALL.OUTCOME_UNKOWN'),
     ['ERROR_NEVER_THROWN', 'ERROR_NOT_CAUGHT'],
   ],
   ['a timeout that is not set', tried('{ call: charge }', TIMEOUT), ['ERROR_NEVER_THROWN']],
@@ -67,11 +91,7 @@ for (const [name, steps, expected] of [
   ],
   ...[EXHAUSTED, 'SUTRA.OUTBOX.REFUSED'].flatMap((code) => [
     [`${code} without a retry`, tried('{ call: api }', code), ['ERROR_NEVER_THROWN']],
-    [
-      `${code} with attempts`,
-      tried('{ call: api, retry: 2 }', code),
-      code === EXHAUSTED ? ['DOUBT_REACHES_HANDLER'] : [],
-    ],
+    [`${code} with attempts`, tried('{ call: api, retry: 2 }', code), []],
     [`${code} with max-attempts`, tried('{ call: api, retry: { max-attempts: 2 } }', code), []],
     [
       `compensate after ${code}`,

@@ -46,7 +46,7 @@ ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b',
 <intermediateCatchEvent id="t"><timerEventDefinition id="td"><timeDuration>="5 minutes"</timeDuration></timerEventDefinition></intermediateCatchEvent>
 ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 't')}`,
   secret: `<extensionElements><q:variables><q:variable name="salary" sensitive="true"/></q:variables></extensionElements>
-<scriptTask id="y"><script>=context put({}, string(today()), salary)</script></scriptTask>`,
+<serviceTask id="y" implementation="channel:work"/><userTask id="u"><extensionElements><q:userTask priority="=salary"/></extensionElements></userTask>`,
   arrows: `<userTask id="u"/><task id="a"/><task id="b"/>${flow('u', 'a')}${flow('u', 'b')}
 <task id="f"/><task id="c"/><task id="d"/>${flow('f', 'c')}${flow('f', 'd')}${flow('c', 'd')}`,
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,
@@ -130,7 +130,8 @@ const SECOND = filesOf({
   'channels.yaml':
     "channels: [{ name: pay, transport: http, bind: 'https://bank.invalid' }, { name: a, transport: pull }, { name: b, transport: pull }]",
   ...zonedStore(),
-  'flows/late.yaml': 'steps: [{ try: [{ call: pay, timeout: PT1M }], on-error: { steps: [{ end: late }] } }]',
+  'flows/late.yaml': 'steps: [{ try: [{ call: a, timeout: PT1M }], on-error: { steps: [{ call: pay }] } }]',
+  'flows/race.yaml': 'steps: [{ parallel: { any: [[{ call: a }], [{ call: pay }]] } }]',
 });
 
 function codesOf(findings: ReturnType<typeof lintFiles>): readonly string[] {

@@ -30,7 +30,7 @@ function packageOf(steps, more) {
     'package.yaml': "labels: { tenant: acme, module: claims, version: '1' }",
     'channels.yaml': `channels:
   - { name: claims, transport: http, codec: 'urn:claim' }
-  - { name: work, transport: pull }`,
+  - { name: work, transport: pull, task: { effect: harmless } }`,
     'schemas/claim/default.json': JSON.stringify({ properties, required: Object.keys(properties) }),
     'flows/p.yaml': `steps: [{ start: claims, variable: c }, ${steps}, { call: work, id: last }]`,
     ...more,

@@ -35,10 +35,18 @@ function process(
   return processModel('p', nodes, flows, { variables });
 }
 
+function withSensitive(model: ProcessDefinition, name: string): ProcessDefinition {
+  return { ...model, visibility: new Map([[name, { isSensitive: true }]]) };
+}
+
 const variables: Readonly<Record<string, readonly [ProcessDefinition, readonly string[]]>> = {
   'a declaration that nothing names': [
     process([begin, end('e')], ['s -> e'], ['limit']),
     ['VARIABLE_UNUSED limit'],
+  ],
+  'no sensitive declaration, which may name a field': [
+    withSensitive(process([begin, end('e')], ['s -> e']), 'card'),
+    [],
   ],
   'a result of a script that nothing reads': [
     process([begin, work, end('e')], ['s -> w -> e']),

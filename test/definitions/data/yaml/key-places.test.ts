@@ -8,7 +8,7 @@ const step = (keys) => ['flow.yaml', `steps: [{ call: mail, ${keys} }]`];
 
 for (const [[path, text], advice] of [
   [channel('retry: 8'), /; it belongs under task\b/],
-  [channel('effect: once'), /; this one is pull, so write it under task\.$/],
+  [channel('effect: once'), /; this one is pull, so write it under task, as in task: \{ effect: once \}\.$/],
   [channel('lost-lock: spends'), /; it belongs under task\.$/],
   [channel('lost-lok: spends'), /; the nearest is lost-lock, which belongs under task\.$/],
   [channel('method: GET'), /; it belongs under handshake, or under request\.$/],

@@ -30,7 +30,6 @@ describe('the order process', () => {
     assert.deepEqual(process.variables.get('score'), {
       name: 'score',
       type: 'number',
-      isSensitive: false,
       isTransient: false,
     });
   });

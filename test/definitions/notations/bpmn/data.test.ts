@@ -164,8 +164,8 @@ describe('the variables of a scope', () => {
     assert.deepEqual(
       [...process.variables.values()],
       [
-        { name: 'bill', type: null, isSensitive: false, isTransient: false },
-        { name: 'limit', type: null, isSensitive: false, isTransient: false },
+        { name: 'bill', type: null, isTransient: false },
+        { name: 'limit', type: null, isTransient: false },
       ],
     );
   });
@@ -180,9 +180,9 @@ describe('the variables of a scope', () => {
     assert.deepEqual(process.variables.get('limit'), {
       name: 'limit',
       type: 'number',
-      isSensitive: true,
       isTransient: false,
     });
+    assert.deepEqual(process.visibility?.get('limit'), { isSensitive: true });
   });
 
   test('of a sub-process are those inside it', () => {

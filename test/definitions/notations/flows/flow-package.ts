@@ -8,12 +8,12 @@ import { file } from './program-steps.ts';
 export const PACKAGE = "labels: { tenant: acme, module: m, version: '1' }\n";
 export const LENIENT = { 'package.yaml': `${PACKAGE}strict-conditions: false\n` };
 
-/** `channels` lists further entries of channels.yaml. */
-export function filesOf({ channels = [], ...texts }) {
+/** `channels` lists further entries of channels.yaml. The other channels get `keys`. */
+export function filesOf({ channels = [], ...texts }, keys = '') {
   const calls = Object.values(texts).flatMap((text) => [...text.matchAll(/(?:call: |"channel:)([\w-]+)/g)]);
   const called = [...new Set(calls.map(([, name]) => name))]
     .filter((name) => !channels.some((entry) => entry.includes(`name: ${name},`)))
-    .map((name) => `{ name: ${name}, transport: pull }`);
+    .map((name) => `{ name: ${name}, transport: pull${keys} }`);
   const entries = [...called, ...channels];
   const all = {
     'package.yaml': PACKAGE,
@@ -23,7 +23,10 @@ export function filesOf({ channels = [], ...texts }) {
   return Object.entries(all).map(([path, text]) => file(text, path));
 }
 
-export const lint = (texts) => lintFiles(filesOf(texts));
+/** With these files, lint does not ask for the effects of the channels that a test leaves out. */
+export const harmlessFilesOf = (texts) => filesOf(texts, ', task: { effect: harmless }');
+
+export const lint = (texts) => lintFiles(harmlessFilesOf(texts));
 
 export function modelOf(texts) {
   const { model, findings } = compilePackage(filesOf(texts));

@@ -24,6 +24,9 @@ variables:
     type: text
     sensitive: true
     transient: true
+    shows:
+      - last4
+      - holder.name
 steps:
   - start: orders
     audit: false

@@ -104,10 +104,10 @@ describe('a task that was completed behind code', () => {
     }
   });
 
-  test('leaves its undo step in doubt at a cancellation, if its result may be an error', () => {
-    const check =
-      '<camunda:errorEventDefinition id="check" errorRef="bad" expression="${paymentId != null}"/>';
-    const details = ['', check].map((extensions) => {
+  test('leaves its undo step at a cancellation, unless its result is an error, and in doubt if that cannot be judged', () => {
+    const check = (test) =>
+      `<camunda:errorEventDefinition id="check" errorRef="bad" expression="\${${test}}"/>`;
+    const details = ['', check('paymentId != null'), check('missing.field')].map((extensions) => {
       const instance = besideCode(external('x', extensions) + UNDO)
         .answer('x', PAID)
         .cancel();
@@ -115,6 +115,7 @@ describe('a task that was completed behind code', () => {
     });
     assert.deepEqual(details, [
       { reason: 'test', undoStepsLeft: 'refund' },
+      { reason: 'test' },
       { reason: 'test', undoStepsInDoubt: 'refund' },
     ]);
   });

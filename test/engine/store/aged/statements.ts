@@ -23,7 +23,7 @@ export const READ_NOTHING_AGED = names(`
   insert_deployment insert_deployment_files insert_history_ends insert_inbox_rows insert_erasure_keys insert_start_requests insert_key_prints insert_key_secret insert_key_state
   insert_operation insert_outbox_rows insert_parts insert_principal_key insert_records insert_release
   insert_run_channel insert_signal_starts insert_signal_waits insert_start_timers insert_task insert_tasks
-  insert_terms insert_timers insert_values insert_waiting insert_worker is_deployment_known limit_purge_wait
+  insert_terms insert_timers wake_instance insert_values insert_waiting insert_worker is_deployment_known limit_purge_wait
   list_active_of_tenant list_backfills list_live_deployments list_numbered_deployments list_listeners
   list_own_retentions list_payload_writers list_principal_keys list_principals list_replicas list_run_channels
   find_service_declarations list_served_deployments list_services list_roles_without_defaults read_owner sum_table_sizes list_versions lock_audit_chain lock_broker_session
@@ -32,7 +32,7 @@ export const READ_NOTHING_AGED = names(`
   note_streams notify offer_query open_audit_entry purge_releases put_data_record raise_format
   raise_instance_incidents read_applied_migrations read_block read_broker_sources read_ceiling_excesses read_ceiling_use read_checkpoint_due
   read_credentials read_database_identity read_dead_rows read_deployment read_deployment_files read_original_files read_latest_rewrites
-  read_deployment_summary write_deployment_summary list_unseen_deployments list_former_secrets mark_former_secrets list_sequences list_missing_grants
+  read_deployment_summary write_deployment_summary list_unseen_deployments list_former_secrets list_sequences list_missing_grants
   read_format read_index read_installation read_key_secret read_key_state read_missing_privileges read_next_transaction
   read_offered_queries read_oldest_snapshot read_other_principals read_pollers read_principal read_purge_lags
   read_query read_queues_upkeep read_refused_callers read_run_channel_files read_start_timers read_store_tables
@@ -53,7 +53,7 @@ export const READ_NOTHING_AGED = names(`
   find_accounts list_accounts record_account
   count_sent_notices follow_activation lock_notice_sender
   count_revisions delete_runnable_files insert_repaired_files mark_checked_files raise_revision read_repair_target read_revision
-  forget_old_texts list_old_texts list_old_versions
+  list_old_secrets
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
   read_moved_tenants forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
 `);
@@ -68,7 +68,7 @@ export const USUAL = names(`
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_version_work count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs
-  delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
+  hide_keys delete_aliases delete_all_parts delete_buffered_messages delete_calls delete_dead_letters delete_instances
   delete_outbox_rows delete_pages delete_parts delete_records delete_runs delete_schedule delete_sent
   delete_signal_deliveries delete_signal_waits delete_terms delete_timers delete_user_tasks delete_values
   delete_waiting describe_instances discard_delivery discard_task drop_held_signal_deliveries due_lost_locks due_lost_locks_except
@@ -89,7 +89,7 @@ export const USUAL = names(`
   lock_schedule lock_sent lock_signal_deliveries lock_sticky_task lock_task lock_tasks_for_completion lock_timers
   lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
   mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
-  adopt_channel_terms
+  adopt_channel_terms mark_overdue_requests stall_requests
   move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due
   next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks
   peek_sent prefer_workers probe_database prolong_delivery note_delivery_address purge_audit_links
@@ -108,14 +108,14 @@ export const USUAL = names(`
   drop_job may_be_queued read_key_holder read_previous_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist
-  sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
+  sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
   find_timer_letters lock_named_schedule note_schedule_run pause_schedule resume_schedule
   count_schedule_skips hasten_delivery read_lateness
   close_holds count_held_instances keep_buffered_messages list_calling_instances list_held_instances list_misfit_modules
   list_own_instances lock_instances_to_hold postpone_calls read_instances_to_check read_open_holds
-  list_reported_requests read_reported_texts read_sent_request replace_hidden_spans replace_reported_text
+  read_last_errors
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -255,11 +255,12 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_watched_keys: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
+  update_records: { 6: NULLS },
   write_completion: { ...turn, 16: `'new'`, 22: '2' },
   write_keyed_turn: { ...turn, 16: `'new'`, 21: '2' },
   write_later_turns: { ...turns(1), ...all(13, 19, NONE), ...all(21, 31, NONE) },
   write_turn: { ...turn, 14: '2' },
-  write_turns: { ...all(1, 16, NONE), ...turns(17), ...all(29, 35, NONE), ...all(37, 47, NONE) },
+  write_turns: { ...all(1, 17, NONE), ...turns(18), ...all(30, 36, NONE), ...all(38, 48, NONE) },
 };
 
 const LOWERING: Scan = [

@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { EventEmitter } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
-import { after, before, beforeEach, describe, it } from 'node:test';
+import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
 import type { Database, Statement } from '../../../../engine/store/driver/database.ts';
 import { defaultTimeouts, openPgDatabase } from '../../../../engine/store/driver/pg-database.ts';
+import type { PgTimeouts } from '../../../../engine/store/driver/pg-sessions.ts';
 import type { TestDatabase } from '../../../support/database.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -13,6 +14,11 @@ import { TcpProxy } from '../tcp-proxy.ts';
 
 const ONE: Statement = { name: 'test_one', text: 'SELECT 1 AS one' };
 const SLEEP: Statement = { name: 'test_sleep', text: 'SELECT pg_sleep($1::float8)' };
+const SESSION: Statement = { name: 'test_session', text: 'SELECT pg_backend_pid() AS pid' };
+const FIND_SESSION: Statement = {
+  name: 'test_find_session',
+  text: 'SELECT pid FROM pg_stat_activity WHERE pid = $1::integer',
+};
 const INSERT: Statement = {
   name: 'test_insert_history',
   text: `INSERT INTO history (instance_id, turn, entries) VALUES (gen_random_uuid(), $1::integer, '[]')`,
@@ -101,14 +107,14 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
     let created: TestDatabase;
     let direct: Database;
     let proxy: TcpProxy;
+    let proxiedUrl: string;
     let database: Database;
 
     before(async () => {
       created = await target.create();
       direct = await created.open();
-      const started = await TcpProxy.start(created.url ?? '');
-      proxy = started.proxy;
-      database = await openPgDatabase({ url: started.url, poolMax: 3, timeouts });
+      ({ proxy, url: proxiedUrl } = await TcpProxy.start(created.url ?? ''));
+      database = await openPgDatabase({ url: proxiedUrl, poolMax: 3 });
     });
     beforeEach(() => {
       proxy.restore();
@@ -126,17 +132,23 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
       return rows[0]?.count ?? -1;
     };
 
-    it('is not what a busy thread is taken for, whether it was connecting or waiting for the pool', async (t) => {
+    /** A test shortens only the bound that it is about, because a busy machine would exceed the others. */
+    const openWith = async (t: TestContext, shortened: Partial<PgTimeouts>): Promise<Database> => {
       const own = await openPgDatabase({
-        url: created.url ?? '',
+        url: proxiedUrl,
         poolMax: 1,
-        timeouts: { ...timeouts, silenceMs: 40_000 },
+        timeouts: { ...defaultTimeouts, ...shortened },
       });
       t.after(() => own.close());
+      return own;
+    };
+
+    it('is not what a busy thread is taken for, whether it was connecting or waiting for the pool', async (t) => {
+      const own = await openWith(t, { connectMs: 2_000, acquireMs: 2_500 });
       for (const phase of ['connecting', 'connected']) {
         const calls = Promise.all([own.run(SLEEP, [0.05]), own.run(ONE, [])]);
         await new Promise((resolve) => setImmediate(resolve));
-        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3_500);
         assert.deepEqual((await calls)[1], [{ one: 1 }], phase);
       }
     });
@@ -184,58 +196,64 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
       assert.equal(await count(2), 0);
     });
 
-    it('under a statement outside a transaction says that its outcome is unknown (K5)', async () => {
+    it('under a statement outside a transaction says that its outcome is unknown (K5)', async (t) => {
+      const own = await openWith(t, { silenceMs: 2_000 });
       proxy.intercept = (bytes) => {
         // The statement gets through; its answer does not.
         if (bytes.includes('INSERT')) proxy.freeze();
         return true;
       };
-      await assert.rejects(database.run({ ...INSERT, name: '' }, [6]), {
+      await assert.rejects(own.run({ ...INSERT, name: '' }, [6]), {
         ...unavailable,
         attributes: { outcome: 'unknown' },
       });
       assert.equal(await count(6), 1);
     });
 
-    it('that leaves connections open and silent is noticed', async () => {
-      await database.run(ONE, []);
+    it('that leaves connections open and silent is noticed', async (t) => {
+      const own = await openWith(t, { silenceMs: 2_000 });
+      await own.run(ONE, []);
       proxy.freeze();
-      await assert.rejects(database.run(ONE, []), unavailable);
+      await assert.rejects(own.run(ONE, []), unavailable);
       await assert.rejects(
-        database.transaction((connection) => connection.run(ONE, [])),
+        own.transaction((connection) => connection.run(ONE, [])),
         unavailable,
       );
       proxy.restore();
       proxy.cut();
-      await until(async () => (await database.run<{ one: number }>(ONE, []))[0]?.one === 1);
+      await until(async () => (await own.run<{ one: number }>(ONE, []))[0]?.one === 1);
     });
 
-    it('is not what a statement is that takes too long: the connection lives on', async () => {
-      await assert.rejects(database.run(SLEEP, [10]), {
+    it('is not what a statement is that takes too long: the connection lives on', async (t) => {
+      const own = await openWith(t, { statementMs: 2_000 });
+      const session = await own.run(SESSION, []);
+      await assert.rejects(own.run(SLEEP, [10]), {
         ...unavailable,
         attributes: { outcome: 'not-done', causeCode: '57014' },
         message: /^a statement ran out of time .* the database is up/,
       });
       await assert.rejects(
-        database.transaction(async (connection) => {
+        own.transaction(async (connection) => {
           await connection.run(INSERT, [3]);
           await connection.run(SLEEP, [10]);
         }),
         unavailable,
       );
-      assert.deepEqual(await database.run(ONE, []), [{ one: 1 }]);
+      assert.deepEqual(await own.run(SESSION, []), session);
       assert.equal(await count(3), 0);
     });
 
-    it('by the server, which ends a transaction that sends nothing, is told as unavailable', async () => {
-      const work = database.transaction(async (connection) => {
+    it('by the server, which ends a transaction that sends nothing, is told as unavailable', async (t) => {
+      const own = await openWith(t, { idleInTransactionMs: 500 });
+      const [session] = await own.run<{ pid: number }>(SESSION, []);
+      const work = own.transaction(async (connection) => {
         await connection.run(INSERT, [4]);
-        await new Promise((resolve) => setTimeout(resolve, timeouts.idleInTransactionMs + 300));
+        await until(async () => (await direct.run(FIND_SESSION, [session?.pid])).length === 0);
         await connection.run(INSERT, [4]);
       });
       await assert.rejects(work, unavailable);
       assert.equal(await count(4), 0);
-      assert.deepEqual(await database.run(ONE, []), [{ one: 1 }]);
+      assert.deepEqual(await own.run(ONE, []), [{ one: 1 }]);
     });
 
     it('does not leave the pool short of connections', async () => {

@@ -144,7 +144,7 @@ for (const target of testDatabases()) {
       const put = await putDataRecord(database, name, '{"n":1}');
       const again = await putDataRecord(database, name, '{"n":2}');
       assert.deepEqual(again.createdAt, put.createdAt);
-      assert.deepEqual(await readDataRecord(database, name), again);
+      assert.deepEqual(await readDataRecord(database, name), { ...again, secrets: null });
       assert.equal(await readDataRecord(database, record('operated', 'none')), null);
       await putDataRecord(database, record('operated', 'b'), '1');
       await putDataRecord(database, record('operated', 'c'), '1');

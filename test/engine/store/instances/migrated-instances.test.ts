@@ -37,6 +37,7 @@ function called(instanceId: string, idempotencyKey: string, terminalPolicy: obje
     elementId,
     terminalPolicy,
     needsKey: false,
+    isGuarded: false,
   };
 }
 
@@ -80,6 +81,19 @@ for (const target of testDatabases()) {
       ];
       assert.deepEqual(await rowsOf('outbox'), [...migrated, own]);
       assert.deepEqual(await rowsOf('external_task'), [...migrated, own, old]);
+    });
+
+    test('a harmless task forgets that it was never in doubt only if the new model guards it', async () => {
+      const instanceId = randomUUID();
+      const harmless = { ...policy, terms: { isReadOnly: true }, isInDoubt: false };
+      for (const idempotencyKey of ['a', 'b'])
+        await seedTasks(database, { instanceId, idempotencyKey, policy: harmless });
+      const calls = [{ ...called(instanceId, 'a'), isGuarded: true }, called(instanceId, 'b')];
+      await database.transaction((turn) => migrate(turn, calls));
+      assert.deepEqual(await rowsOf('external_task'), [
+        { ...renewed, policy: { ...policy, terms: {} } },
+        { ...renewed, policy: harmless },
+      ]);
     });
 
     test('only tasks that can be fetched are counted, and a lock is kept', async () => {

@@ -53,7 +53,12 @@ const statements: readonly (readonly [Statement, string, string, readonly string
   [DELETE_TIMERS, `(${ids}, '{1,2}')`, 'timer_pkey', ['instance_id', 'wait_id']],
   [READ_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [LOCK_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
-  [UPDATE_RECORDS, `(${names}, '{1,2}', '{1,2}')`, 'data_record_pkey', ['tenant', 'store', 'key']],
+  [
+    UPDATE_RECORDS,
+    `(${names}, '{1,2}', '{1,2}', '{NULL,NULL}')`,
+    'data_record_pkey',
+    ['tenant', 'store', 'key'],
+  ],
   [DELETE_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [READ_CALLS, `(${ids})`, 'instance_call_instance', ['instance_id']],
   [DELETE_CALLS, `(${ids})`, 'instance_call_instance', ['instance_id']],

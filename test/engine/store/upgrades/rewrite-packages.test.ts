@@ -130,7 +130,11 @@ test('a value that is computed from a secret is no longer searchable', async () 
     [hidden.texts['package.yaml'], hidden.errors, hidden.stored.hasLostSearch],
     [LABELS, [], true],
   );
-  assert.equal((await rewrite(files, { keys: 'searchable: [id]\n' })).stored.isRewritten, false);
+  const kept = await rewrite(files, { keys: 'searchable: [id]\n' });
+  assert.deepEqual(
+    [kept.texts['package.yaml'], kept.stored.hasLostSearch],
+    [`${LABELS}searchable: [id]\n`, false],
+  );
 });
 
 test('only a plain HTTP channel whose calls get a later response keeps waiting for it', async () => {
@@ -162,4 +166,62 @@ test('only a plain HTTP channel whose calls get a later response keeps waiting f
     [undefined, 1],
   );
   assert.equal((await rewrite(files, { edition: 6 })).stored.isRewritten, false);
+});
+
+const summing = (declaration, first = '') => ({
+  'flows/p.yaml': `inputs: { staff: list<number> }
+variables:
+  total: { ${declaration} }
+steps:${first}
+  - { for-each: n, in: =staff, one-by-one: true, steps: [{ set: { total: '=sum([total, n][item != null])' } }] }
+  - { call: work, input: { total: =total } }
+`,
+});
+
+test('a sensitive variable that iterations shared stays shared, and is a place to check', async () => {
+  const { texts, places, errors } = await rewrite(summing('sensitive: true'), { edition: 6 });
+  assert.match(texts['flows/p.yaml'], /total: { sensitive: true, shared: true }/);
+  assert.deepEqual([places, errors], [['flows/p.yaml:5'], []]);
+  for (const files of [summing('sensitive: true, shared: true'), summing('sensitive: true, type: number')])
+    assert.equal((await rewrite(files, { edition: 6 })).stored.isRewritten, false);
+});
+
+test('one that is set before its loop stays null at first, and needs no check', async () => {
+  const files = summing('sensitive: true', '\n  - { id: first, set: { total: 0 } }');
+  const { texts, places } = await rewrite(files, { edition: 6 });
+  assert.match(texts['flows/p.yaml'], /shared: true/);
+  assert.deepEqual(places, []);
+});
+
+test('one that a merge may set stays shared, unless parallel iterations read it', async () => {
+  for (const [isOneByOne, input, isShared] of [
+    [true, '{ to: =iban }', true],
+    [false, 'none', true],
+    [false, '{ to: =iban }', false],
+  ]) {
+    const flow = `variables: { iban: { sensitive: true } }
+steps:
+  - for-each: who
+    in: =staff
+    one-by-one: ${isOneByOne}
+    steps:
+      - { call: work, id: look, input: { who: =who }, merge: true }
+      - { call: work, id: pay, input: ${input} }`;
+    const { texts, places, errors } = await rewrite({ 'flows/p.yaml': flow }, { edition: 6 });
+    assert.deepEqual(
+      [texts['flows/p.yaml'].includes('shared: true'), places, errors],
+      [isShared, isShared ? ['flows/p.yaml:3'] : [], []],
+    );
+  }
+});
+
+test('one that a sub-process shared with its process stays shared', async () => {
+  const task = '<subProcess id="task"><property id="own" name="card"/><task id="inner"/></subProcess>';
+  const declaration =
+    '<extensionElements><q:variables><q:variable name="card" sensitive="true"/></q:variables></extensionElements>';
+  const text = bpmn('xmlns:q="urn:sutra:q:1.0"', task)['bpmn/p.bpmn'];
+  const files = { 'bpmn/p.bpmn': text.replace('<startEvent', `${declaration}<startEvent`) };
+  const { texts, errors } = await rewrite(files, { edition: 6 });
+  assert.match(texts['bpmn/p.bpmn'], /<q:variable shared="true" name="card"/);
+  assert.deepEqual(errors, []);
 });

@@ -149,7 +149,6 @@ for (const target of testDatabases()) {
     });
 
     describe('after a migration that took the undo step away', () => {
-      const DOUBTED = [[undefined, 'refund']];
       const ORDER = order(calls('part', 'pay'));
       const WITHOUT_UNDO = [VIA_BANK[0], seven('bank', 'charge', external('charge'))];
       const move = async (dryRun) =>
@@ -172,38 +171,38 @@ for (const target of testDatabases()) {
       }
 
       for (const [name, cancel] of Object.entries(WAYS))
-        it(`doubts it after ${name}`, async () => {
+        it(`names it after ${name}`, async () => {
           await charge();
           await migrate([ORDER, ...WITHOUT_UNDO]);
           await cancel();
-          assert.deepEqual(await named(), DOUBTED);
+          assert.deepEqual(await named(), LEFT);
         });
 
-      it('doubts it in the answer and the dry run of a move', async () => {
+      it('names it in the answer and the dry run of a move', async () => {
         await charge();
         await migrate([ORDER, ...WITHOUT_UNDO]);
         for (const dryRun of [true, false])
-          assert.match(JSON.stringify(await move(dryRun)), /may leave [^"]*: refund"/);
+          assert.match(JSON.stringify(await move(dryRun)), /will not run: refund"/);
       });
 
-      it('does not doubt it again in the next run of the activity', async () => {
+      it('does not name it again in the next run of the activity', async () => {
         await charge();
         await migrate([ORDER, ...WITHOUT_UNDO]);
         await client.rest('POST', `process-instance/${id}/modification`, {
           instructions: ['cancel', 'startBeforeActivity'].map((type) => ({ type, activityId: 'part' })),
         });
         await cancelIn(id, 'part');
-        assert.deepEqual(await named(), DOUBTED);
+        assert.deepEqual(await named(), LEFT);
       });
 
-      it('doubts that of the unfinished activity itself', async () => {
+      it('names that of the unfinished activity itself', async () => {
         await charge([order(calls('part', 'pay') + undoable('part', 'refund')), BARE]);
         await migrate([ORDER, BARE]);
         await cancelIn(id, 'part');
-        assert.deepEqual(await named(), DOUBTED);
+        assert.deepEqual(await named(), LEFT);
       });
 
-      it('doubts it if the call has gone too, and the activity was renamed twice', async () => {
+      it('names it if the call has gone too, and the activity was renamed twice', async () => {
         await charge();
         const models = (name) => [
           ORDER.replaceAll('"part"', `"${name}"`),
@@ -212,15 +211,15 @@ for (const target of testDatabases()) {
         await migrate(models('piece'), { elements: { part: 'piece' } });
         await migrate(models('share'), { elements: { piece: 'share' } }, 3);
         await cancelIn(id, 'share');
-        assert.deepEqual(await named(), DOUBTED);
+        assert.deepEqual(await named(), LEFT);
       });
 
-      it('doubts it if only a later activity still calls its process', async () => {
+      it('names it if only a later activity still calls its process', async () => {
         await charge();
         const later = order(calls('part', 'pay') + calls('later', 'bank') + chain('part', 'later'));
         await migrate([later, seven('pay', 'book', external('book')), VIA_BANK[1]]);
         await cancelIn(id, 'part');
-        assert.deepEqual(await named(), DOUBTED);
+        assert.deepEqual(await named(), LEFT);
       });
 
       it('names nothing if the work was beside the activity, or came after the migration', async () => {
@@ -258,22 +257,19 @@ for (const target of testDatabases()) {
       assert.deepEqual(await named(), []);
     });
 
-    for (const [name, [models, hasReturned, expected]] of Object.entries({
-      'is still running': [[PAY], false, []],
-      'has returned': [[PAY], true, []],
-      'has charged in a further process, which the history does not assign': [
-        VIA_BANK,
-        false,
-        [[undefined, 'refund']],
-      ],
+    for (const [name, [models, hasReturned]] of Object.entries({
+      'is still running': [[PAY], false],
+      'has returned': [[PAY], true],
+      'has charged in a further process': [VIA_BANK, false],
     }))
       it(`tells one run from another that ${name}`, async () => {
         await begin([order(calls('part', 'pay', runs(3))), ...models]);
-        const [done, idle] = await client.take('charge');
+        const [done, busy] = await client.take('charge');
         await client.complete(done);
         if (hasReturned) await finish('book');
-        await remove(idle.processInstanceId);
-        assert.deepEqual(await named(), expected);
+        await remove(busy.processInstanceId);
+        // The removed run has finished nothing, but a worker holds its charge.
+        assert.deepEqual(await named(), [[undefined, 'refund']]);
       });
 
     it('names the undo step of the one run that it ends', async () => {

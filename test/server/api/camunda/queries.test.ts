@@ -338,7 +338,7 @@ for (const target of testDatabases()) {
         'variable-instance?processInstanceIdIn',
       ]) {
         const text = JSON.stringify(await get(`${path}=${called}`));
-        assert.match(text, /declined|shown/);
+        assert.match(text, path.startsWith('variable') ? /shown/ : /withheld.*the sensitive card/);
         assert.doesNotMatch(text, /4111/, path);
       }
     });

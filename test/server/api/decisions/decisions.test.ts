@@ -98,7 +98,6 @@ for (const target of anyDatabase()) {
         { sensitive: 'pay', inside: '<q:param name="score" expression="pay + 1"/>' },
         { pay: 6542 },
       ],
-      'a copy of a sensitive value': [{ sensitive: 'pay' }, { pay: 6543, score: 6543 }],
       'a sensitive property that an expression reads': [{ sensitive: 'age' }, { applicant: { age: 6543 } }],
       'a sensitive property that an expression reads without its name': [
         { sensitive: 'age', adult: 'get entries(applicant)[1].value >= 18' },

@@ -87,13 +87,13 @@ steps:
         },
         { pins: [431] },
       );
-      const item = 'iteration 1: pin = {"withheld":"pin"}';
+      const item = 'iteration 1: pin = {"withheld":"pins"}';
       const steps = (await stepsOf(admin, id)).filter(({ notes }) => notes.length > 0);
       assert.deepEqual(
         steps.map(({ notes, input, result }) => [notes, input, result]),
         [
-          [[item], { code: { withheld: 'code' }, why: 'login' }, { got: { twice: { withheld: 'twice' } } }],
-          [[item], undefined, { double: { withheld: 'double' }, n: 1 }],
+          [[item], { code: { withheld: 'pins' }, why: 'login' }, { got: { twice: { withheld: 'pins' } } }],
+          [[item], undefined, { double: { withheld: 'pins' }, n: 1 }],
         ],
       );
     });

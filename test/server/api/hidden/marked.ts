@@ -5,8 +5,10 @@ import { flows, packageFiles } from '../../../support/packages.ts';
 
 export const MARKER = 'card-4111-1111';
 
-const SENSITIVE = { card: { sensitive: true } };
+const SENSITIVE = { card: { sensitive: true }, businessKey: { sensitive: true } };
 const flow = (...steps) => JSON.stringify({ variables: SENSITIVE, audit: true, steps });
+/** The model does not tell that this is the card, so a deployment accepts it where nothing could be hidden. */
+const UNSEEN = 'get entries(wallet)[1].value';
 const copies = { set: { step: '=1', copy: '=card', order: '={id: "A-1", note: "for " + card}' } };
 const byCard = { alias: { byCard: { expression: '=payload.card', unique: false } } };
 
@@ -21,10 +23,10 @@ const FLOWS = {
       alias: { mine: { expression: '=card', unique: false } },
     },
     // It fails, with a message that quotes the value.
-    { send: { destination: '=card' }, id: 'lost' },
+    { send: { destination: `=${UNSEEN}` }, id: 'lost' },
   ),
   yearly: flow({ start: { timer: '0 0 1 1 *' } }, { wait: { timer: 'P1D' } }),
-  lose: flow(copies, { send: { destination: '=card' }, id: 'lost' }),
+  lose: flow(copies, { send: { destination: `=${UNSEEN}` }, id: 'lost' }),
   tell: flow({ send: 'hook', body: '={number: card}' }, { wait: { timer: 'P1D' } }),
   charge: flow({ call: 'hook', input: { number: '=card' } }),
   ask: flow(copies, {
@@ -37,8 +39,8 @@ const FLOWS = {
   listen: flow(copies, { wait: 'paid', merge: true }, { wait: { timer: 'P1D' } }),
   late: flow({ wait: 'early', ...byCard }),
   take: flow({ start: 'orders', merge: true, 'dedup-key': '=payload.card' }, copies),
-  doom: flow({ start: 'doomed', merge: true }, { send: { destination: '=card' } }),
-  queue: flow({ call: 'limited' }),
+  doom: flow({ start: 'doomed', merge: true }, { send: { destination: `=${UNSEEN}` } }),
+  queue: flow({ call: 'limited', input: { id: '=1', card: '=card' } }),
   short: flow(copies),
   race: flow(
     { parallel: { any: [[{ call: 'undoable', compensate: [{ call: 'work' }] }], [{ wait: 'paid' }]] } },
@@ -59,7 +61,7 @@ const declared = '<q:variables><q:variable name="card" sensitive="true"/></q:var
 /** In a model of Camunda 8, the names of signals and messages can be expressions. */
 const NAMED = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0"
   xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" q:dialect="camunda8" id="names" targetNamespace="urn:test">
-  <signal id="out" name="=card"/><signal id="in" name="=upper case(card)"/><message id="note" name="=card"><extensionElements><zeebe:subscription correlationKey="=businessKey"/></extensionElements></message>
+  <signal id="out" name="=${UNSEEN}"/><signal id="in" name="=upper case(${UNSEEN})"/><message id="note" name="=${UNSEEN}"><extensionElements><zeebe:subscription correlationKey="=businessKey"/></extensionElements></message>
   <process id="named" isExecutable="true"><extensionElements>${declared}</extensionElements>
     <startEvent id="start"/><intermediateThrowEvent id="lost"><signalEventDefinition signalRef="out"/></intermediateThrowEvent>
     <intermediateCatchEvent id="work"><signalEventDefinition signalRef="in"/></intermediateCatchEvent>
@@ -70,7 +72,7 @@ export const shop = (peerUrl, version = '1.0.0') =>
     version,
     channels: `  - { name: work, transport: pull }
   - { name: undoable, transport: pull }
-  - { name: limited, transport: pull, task: { concurrency-key: payload.card, max-concurrent-per-key: 1 } }
+  - { name: limited, transport: pull, task: { concurrency-key: payload.id, max-concurrent-per-key: 1 } }
   - { name: hook, transport: http, bind: "${peerUrl}/hook" }
   - { name: paid, transport: http, bind: POST /paid, ack-mode: on-persist }
   - { name: doomed, transport: http, bind: POST /doomed, ack-mode: on-complete }
@@ -105,7 +107,7 @@ export function makers(admin) {
   };
   const first = (path, field) => eventually(async () => (await admin.get(path)).body[field][0], path);
   const start = async (processId) => {
-    const body = { variables: { card: MARKER }, businessKey: `key ${MARKER}` };
+    const body = { variables: { card: MARKER, wallet: { card: MARKER } }, businessKey: `key ${MARKER}` };
     return (await post(`/sutra/processes/${processId}/start`, body)).instanceId;
   };
   const taskOf = async (instanceId) =>

@@ -94,7 +94,7 @@ const NAMES = [
 ];
 
 const card = { card: MARKER };
-const ASKED = { processId: 'apply', variables: { ...card, again: `my ${MARKER}` } };
+const ASKED = { processId: 'apply', variables: { ...card, again: 'yes' } };
 const typed = { card: { value: MARKER } };
 const dryAndReal = (body) => [{ ...body, dryRun: true }, body];
 const FILE = '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b--\r\n';
@@ -110,8 +110,8 @@ const REQUESTS = [
   [/^GET \/sutra\/events/, ['?wait=false']],
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
-  [/\/instances\/\{id\}\/(cancel|retry|rerun)$/, dryAndReal({ reason: `about ${MARKER}` })],
-  [/\/fire$/, dryAndReal({ reason: `about ${MARKER}` })],
+  [/\/instances\/\{id\}\/(cancel|retry|rerun)$/, dryAndReal({ reason: 'asked' })],
+  [/\/fire$/, dryAndReal({ reason: 'asked' })],
   [/\/move$/, dryAndReal({ moves: [{ from: 'work', to: 'lost' }] })],
   [
     /\/migrate$/,
@@ -120,9 +120,9 @@ const REQUESTS = [
       ...dryAndReal({ deploymentId: older }),
     ],
   ],
-  [/^POST \/sutra\S+\/variables$/, dryAndReal({ variables: { again: MARKER } })],
+  [/^POST \/sutra\S+\/variables$/, dryAndReal({ variables: card })],
   [/^POST \/sutra\/operations$/, dryAndReal({ action: 'retry', filter: { value: MARKER } })],
-  [/\/interrupted-calls\//, dryAndReal({ action: 'undo', result: card, reason: `about ${MARKER}` })],
+  [/\/interrupted-calls\//, dryAndReal({ action: 'undo', result: card, reason: 'asked' })],
   [/\/resolve$/, [{ result: card }]],
   [/\/external-tasks\/\{id\}\/replay$/, [{ acknowledgeDuplicateRisk: true }]],
   [/\/dead-letters\/\{id\}\/replay$/, [{}, { body: { card: 'none' } }]],
@@ -135,13 +135,13 @@ const REQUESTS = [
   [/^PATCH /, [{ changeset: { priority: 1 } }]],
   [
     /\/modification$/,
-    [{ instructions: [{ type: 'startBeforeActivity', activityId: 'lost' }], annotation: MARKER }],
+    [{ instructions: [{ type: 'startBeforeActivity', activityId: 'lost' }], annotation: 'asked' }],
   ],
   [/\/priority$/, [{ priority: 1 }]],
   [/\/(assign|assignment)$/, [{ assignee: 'ann' }]],
   [/\/task\/\{id\}\/(claim|assignee)$/, [{ userId: 'ann' }]],
   [/^POST \/sutra\S*\/(start|conditions)$/, [{ variables: card }]],
-  [/^POST \/admin\S*\/start$/, dryAndReal({ elements: ['work'], variables: card, importId: MARKER })],
+  [/^POST \/admin\S*\/start$/, dryAndReal({ elements: ['work'], variables: card, importId: 'old-1' })],
   [/\/start$/, [{ variables: typed }]],
   [/\/decisions\/\{decision\}\/evaluate$/, [{ variables: { number: '1' } }]],
   [/\/evaluation$/, [{ decisionDefinitionId: 'risk', tenantId: 'test' }]],
@@ -163,7 +163,7 @@ const REQUESTS = [
     [{ path: '/orders', messages: [{ idempotencyKey: 'a', body: JSON.stringify(card) }] }],
   ],
   [/\/messages\/correlation$/, [{ name: 'orders', variables: { card: 'none' }, tenantId: 'test' }]],
-  [/^PUT \S+ariables\/\{name\}$/, [{ value: MARKER }]],
+  [/^PUT \S+ariables\/\{name\}$/, [{ value: 'typed' }]],
   [/^POST \/engine-rest\S+ariables$/, [{ modifications: typed }]],
   [/\/data$/, [FILE]],
   [/./, [{}]],
@@ -337,7 +337,12 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     const modifications = { plain: { value: 1 }, file: { type: 'Bytes', value: 'eA==' } };
     await admin.post(`/engine-rest/process-instance/${subjects.running}/variables`, { modifications });
     // An operator has every right of a viewer.
-    const rolesFor = (route) => rolesOf(route).filter((role) => role !== 'viewer');
+    const strongest = (route) => rolesOf(route).filter((role) => role !== 'viewer');
+    // Whoever may complete a user task sees what its form and title name.
+    const rolesFor = (route) =>
+      pick(SUBJECTS, route)?.includes('userTask') && rolesOf(route).includes('viewer')
+        ? ['viewer']
+        : strongest(route);
     await walk(routes.filter(isReading), rolesFor, (kind) => subjects[kind]);
   });
 
@@ -382,51 +387,43 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     }
   });
 
-  it("is not confirmed to a sender who guesses it in Camunda's correlationKeys", async () => {
-    const processInstanceId = await make.listening();
-    const variables = { echo: MARKER, orderId: `A-${MARKER}-1` };
-    await admin.post(`/sutra/instances/${processInstanceId}/variables`, { variables });
-    const guess = async (name, value) => {
-      const correlationKeys = { [name]: { value } };
-      const message = { messageName: 'paid', processInstanceId, correlationKeys, all: true };
-      const { status, body } = await callers.operator.post('/engine-rest/message', message);
-      return { status, body };
-    };
-    for (const name of ['card', 'copy', 'echo']) {
-      const right = await guess(name, MARKER);
-      assert.deepEqual(right, await guess(name, 'card-0000-0000'));
-      assert.equal(right.status, 400);
-      assert.match(right.body.message, /holds a sensitive value/);
+  it("correlates a message by Camunda's correlationKeys like any other value", async () => {
+    for (const name of ['card', 'copy']) {
+      const processInstanceId = await make.listening();
+      const send = async (value) => {
+        const message = { messageName: 'paid', processInstanceId, correlationKeys: { [name]: { value } } };
+        return (await callers.operator.post('/engine-rest/message', message)).status;
+      };
+      assert.deepEqual([await send('card-0000-0000'), await send(MARKER)], [400, 204], name);
     }
-    // Nothing in the model makes this one of the card.
-    assert.equal((await guess('orderId', variables.orderId)).status, 204);
-    const { body } = await admin.get(`/sutra/instances/${processInstanceId}`);
-    assert.equal(body.waits[0].kind, 'timer');
   });
 
-  it('is in no error text that was cut in the middle of it', async () => {
-    const shown = MARKER.slice(0, -2);
-    const cutAt = (length) => `${'x'.repeat(length - shown.length)}${MARKER}${'y'.repeat(200)}`;
-    // As the engine cuts a message, as its history does, and as a worker does that keeps the end of its output.
-    for (const errorMessage of [cutAt(3_940), cutAt(500), `${MARKER.slice(2)}${'y'.repeat(300)}`]) {
-      const id = await make.task();
-      const path = `/engine-rest/external-task/${id}`;
-      const lock = () => admin.post(`${path}/lock`, { workerId: 'w', lockDuration: 60_000 });
-      await lock();
-      await admin.post(`${path}/failure`, { workerId: 'w', retries: 1, retryTimeout: 0, errorMessage });
-      const task = (await callers.viewer.get(`/sutra/external-tasks/${id}`)).body;
-      await lock();
-      await admin.post(`${path}/complete`, { workerId: 'w' });
-      const history = (await callers.viewer.get(`/sutra/instances/${task.instanceId}/history`)).body;
-      const { detail } = history.entries.find(({ event }) => event === 'taskCompleted');
-      for (const text of [task.lastError, detail.lastError]) assert.match(text, /^[xy]*(\[withheld\]|$)/);
-    }
-    // The engine quotes only the beginning of a long value.
-    const variables = { card: `${MARKER} of "Ada"\n${'and so on '.repeat(20)}` };
-    const { instanceId } = (await admin.post('/sutra/processes/lose/start', { variables })).body;
-    const { failure } = (await callers.viewer.get(`/sutra/instances/${instanceId}`)).body;
-    assert.match(failure.message, /\[withheld\]/);
-    assert.equal(around(failure), undefined);
+  it('is not confirmed by the dry run of a guess', async () => {
+    const id = await make.listening();
+    const changesBy = async (variables) => {
+      const path = `/sutra/instances/${id}/variables`;
+      return (await callers.operator.post(path, { variables, dryRun: true })).body.preview.changes;
+    };
+    for (const [name, right, wrong] of [
+      ['card', MARKER, 'other'],
+      ['copy', MARKER, 'other'],
+      ['order', { id: 'A-1', note: `for ${MARKER}` }, { id: 'A-1', note: 'other' }],
+    ])
+      for (const value of [right, wrong])
+        assert.deepEqual(await changesBy({ [name]: value }), [
+          { kind: 'variableChanged', elementId: 'listen', name },
+        ]);
+    assert.deepEqual(await changesBy({ step: 1 }), []);
+  });
+
+  it('is named as the cause of each hidden variable', async () => {
+    const { body } = await callers.viewer.get(`/sutra/instances/${await make.listening()}`);
+    assert.deepEqual(body.variables, {
+      step: 1,
+      wallet: { card: { withheld: 'card' } },
+      order: { id: 'A-1', note: { withheld: 'card' } },
+    });
+    assert.deepEqual(body.hiddenBy, { card: 'card', copy: 'card', businessKey: 'businessKey' });
   });
 
   it('is in no answer of a route that changes something, dry runs and refusals included', async () => {
@@ -479,7 +476,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       assert.ok(hasMarker((await admin.get(path)).body), path);
   });
 
-  it('is not in the copies that a start returns', async () => {
+  it('is in the answer to whoever starts an instance and asks for its variables', async () => {
     for (const [path, request] of [
       ['/engine-rest/process-definition/key/short/start', { variables: typed, withVariablesInReturn: true }],
       [
@@ -488,7 +485,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       ],
     ]) {
       const { status, body } = await callers.operator.post(path, request);
-      assert.deepEqual([status, 'step' in body.variables, hasMarker(body)], [200, true, false], path);
+      assert.deepEqual([status, 'step' in body.variables, hasMarker(body)], [200, true, true], path);
     }
   });
 

@@ -24,6 +24,7 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
   [/\/v2\/process-definitions\//, 'viewer operator deployer'],
+  [/\/reveal$/, 'revealer'],
   [/\/v2\/resources\//, 'deployer'],
   [/\/(statistics|callers)$/, 'viewer operator'],
   [/\/team\/reassign$/, 'operator'],

@@ -98,7 +98,11 @@ for (const target of postgresqlOnly()) {
       for (const replica of [first, second]) await replica.deploy(FILES);
       assert.equal(await ask('late', 'late'), 201);
       const letters = await eventually(async () => {
-        const rows = await database.knex('dead_letter').pluck('code');
+        // The message that an earlier test has let expire becomes a dead letter too, at any time.
+        const rows = await database
+          .knex('dead_letter')
+          .whereNot({ code: 'SUTRA.BUFFER.EXPIRED' })
+          .pluck('code');
         return rows.length > 0 && rows;
       });
       assert.deepEqual(letters, ['SUTRA.INBOUND.KEY_OF_REQUEST']);

@@ -123,18 +123,65 @@ for (const target of testDatabases()) {
       assert.deepEqual((await read(ann, id)).ends, ['granted']);
     });
 
-    test('a field that the flow copies into a sensitive variable is not kept', async () => {
+    test('a field is hidden by the variable that takes it or by a redactor, and never by its value', async () => {
       await admin.deploy({
         'package.yaml': "labels: { tenant: vault, module: hr, version: '1' }",
         'forms/leave.json': filesOf('acme')['forms/leave.json'],
-        'flows/copy.yaml': `variables: { card: { sensitive: true } }
-steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null, code: null } }]`,
+        'channels.yaml': 'channels: [{ name: whole, transport: http }, { name: part, transport: http }]',
+        'redactors/note.hbs': '/note',
+        'flows/same.yaml': `variables: { pin: { sensitive: true } }\nsteps: [{ start: { ${ASKING} } }]`,
+        'flows/whole.yaml': `variables: { asked: { sensitive: true } }
+steps: [{ start: whole, variable: asked, ${ASKING} }]`,
+        'flows/part.yaml': `steps: [{ start: part, merge: true, redactors: [note], ${ASKING} }]`,
       });
       const cat = await staff(admin, 'cat-of-vault', 'vault');
-      const id = await made(cat, 'copy', { id: 'a', code: '48291047' });
-      const request = await read(cat, id);
-      assert.deepEqual([request.entered.id, request.entered.code], ['a', { withheld: 'code' }]);
-      assert.doesNotMatch(JSON.stringify([request, await rowsOf(id)]), /48291047/);
+      const entered = async (flow, fields) => (await read(cat, await made(cat, flow, fields))).entered;
+      assert.deepEqual(await entered('same', { id: '4829', pin: '4829' }), {
+        id: '4829',
+        pin: { withheld: 'pin' },
+      });
+      assert.deepEqual(await entered('whole', { id: 'Llandudno' }), { id: { withheld: 'asked' } });
+      assert.deepEqual(await entered('part', { id: 'a', note: 'Llandudno' }), {
+        id: 'a',
+        note: '[REDACTED]',
+      });
+      assert.doesNotMatch(JSON.stringify(await database.knex('start_request')), /Llandudno/);
+    });
+
+    test('a field that the form computes from a secret is hidden, and one from other fields is not', async () => {
+      const form = (expression) =>
+        JSON.stringify({
+          components: [
+            { type: 'textfield', key: 'pin' },
+            { type: 'textfield', key: 'town' },
+            { type: 'expression', key: 'short', expression },
+          ],
+        });
+      const flow = (start) =>
+        `variables: { pin: { sensitive: true } }\nsteps: [${start}, { user-task: Check }]`;
+      await admin.deploy({
+        'package.yaml': "labels: { tenant: safe, module: hr, version: '1' }",
+        'forms/secret.form': form('=substring(pin, 3)'),
+        'forms/plain.form': form('=substring(town, 3)'),
+        'channels.yaml': 'channels: [{ name: sent, transport: http }, { name: redacted, transport: http }]',
+        'redactors/town.hbs': '/town',
+        'flows/redacted.yaml': flow(
+          '{ start: redacted, merge: true, form: plain, candidate-groups: staff, redactors: [town] }',
+        ),
+        'flows/direct.yaml': flow('{ start: { form: secret, candidate-groups: staff } }'),
+        'flows/sent.yaml': flow('{ start: sent, merge: true, form: secret, candidate-groups: staff }'),
+        'flows/ordinary.yaml': flow('{ start: { form: plain, candidate-groups: staff } }'),
+      });
+      const cat = await staff(admin, 'cat-of-safe', 'safe');
+      const seen = async (processId) => {
+        const id = await made(cat, processId, { pin: '4829', town: 'Bath' });
+        const { variables, hiddenBy } = await instance(id);
+        return [(await read(cat, id)).entered.short, variables.short, hiddenBy.short];
+      };
+      assert.deepEqual(await seen('direct'), [{ withheld: 'pin' }, undefined, 'pin']);
+      assert.deepEqual(await seen('sent'), [{ withheld: 'pin' }, undefined, 'pin']);
+      assert.deepEqual(await seen('ordinary'), ['th', 'th', undefined]);
+      assert.deepEqual(await seen('redacted'), ['[REDACTED]', undefined, '[REDACTED]']);
     });
 
     test('neither a field, a completion nor an operator replaces the requester', async () => {

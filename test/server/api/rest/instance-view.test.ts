@@ -14,7 +14,6 @@ import { startTestServer, testDeps, type TestServer } from '../../fixture.ts';
 
 /** A process that declares these variables sensitive, and others not at all. */
 function processWith(id: string, sensitive: readonly string[]): ProcessDefinition {
-  const variables = sensitive.map((name) => ({ name, type: null, isSensitive: true, isTransient: false }));
   return {
     id,
     name: null,
@@ -25,7 +24,8 @@ function processWith(id: string, sensitive: readonly string[]): ProcessDefinitio
     start: [],
     eventSubProcessIds: [],
     rules: rulesOf(),
-    variables: new Map(variables.map((variable) => [variable.name, variable])),
+    variables: new Map(),
+    visibility: new Map(sensitive.map((name) => [name, { isSensitive: true }])),
   };
 }
 
@@ -50,6 +50,7 @@ const root = { id: 0, parentId: null, elementId: 'order', ownerTokenId: null };
 
 /** A called process, with a sub-process inside it. */
 const calling: Partial<Snapshot> = {
+  marks: { names: ['card', 'pin'], variables: [] },
   scopes: [
     { ...root, variables: { card: '4111', amount: 1 } },
     {
@@ -82,6 +83,7 @@ const calling: Partial<Snapshot> = {
 
 /** A multi-instance activity whose runs are parts. */
 const wide: Partial<Snapshot> = {
+  marks: { names: ['card'], variables: [] },
   scopes: [{ ...root, variables: {} }],
   tokens: [
     {

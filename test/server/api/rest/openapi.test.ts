@@ -71,8 +71,12 @@ describe('the OpenAPI document', () => {
       assert.equal(isReservedPath(path), false);
   });
 
-  it('asks for the admin key on admin routes alone', () => {
-    for (const route of routes) assert.equal(needsAdminKey(route.grant), route.path.startsWith('/admin/'));
+  it('asks for the admin key on admin routes and for a reveal alone', () => {
+    for (const { grant, path } of routes)
+      assert.equal(
+        needsAdminKey(grant),
+        path.startsWith('/admin/') || path === '/sutra/instances/{id}/reveal',
+      );
   });
 });
 

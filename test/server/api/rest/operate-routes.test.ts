@@ -70,10 +70,8 @@ const model: PackageModel = {
         start: [],
         eventSubProcessIds: [],
         rules: rulesOf(),
-        variables: new Map([
-          ['card', { name: 'card', type: null, isSensitive: true, isTransient: false }],
-          ['amount', { name: 'amount', type: 'number', isSensitive: false, isTransient: false }],
-        ]),
+        variables: new Map([['amount', { name: 'amount', type: 'number', isTransient: false }]]),
+        visibility: new Map([['card', { isSensitive: true }]]),
       },
     ],
   ]),
@@ -122,6 +120,7 @@ for (const target of testDatabases()) {
         number: 1,
         variables: { amount: 120.5, card: '4111111111111111', due: new Temporal('date', '2026-03-01') },
         snapshot: {
+          marks: { names: ['card'], variables: [] },
           scopes: [
             {
               id: 0,
@@ -240,6 +239,7 @@ for (const target of testDatabases()) {
           partId: null,
           variables: { step: 1 },
           hiddenVariables: ['card'],
+          hiddenBy: { card: 'card' },
         },
       ]);
       assert.deepEqual(

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compilePackage } from '../../../../definitions/package/package.ts';
+import { runAtOnce } from '../../../../base/steps.ts';
+import { newPackageSteps } from '../../../../definitions/package/report/proofs.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { OPEN_FORM } from '../../../support/packages.ts';
@@ -88,20 +89,17 @@ for (const target of testDatabases()) {
         assert.deepEqual(await found(), [[], [], [id]]);
       });
 
-      it('answers alike for a right and a wrong guess at a hidden value, or at a copy of it', async (test) => {
+      it('answers alike for a right and a wrong guess at a hidden value, or at what is computed from it', async (test) => {
         const engine = await engineOf(test);
-        await engine.deploy(orders({ searchable }));
-        await start(engine, {
-          card: 'secret-1',
-          copy: 'secret-1',
-          order: { card: 'secret-1' },
-          businessKey: 'secret-1',
-        });
+        const steps = '[{ set: { kept: =card, businessKey: =card } }, { user-task: Approve }]';
+        await engine.deploy(orders({ searchable, steps }));
+        await start(engine, { card: 'secret-1', order: { card: 'secret-1' } });
         for (const list of ['instances', 'user-tasks']) {
           for (const [query, isHidden] of [
             [{ variable: 'card' }, true],
             [{ variable: 'order.card' }, true],
-            [{ variable: 'copy' }, false],
+            [{ variable: 'kept' }, true],
+            [{ variable: 'other' }, false],
             [{}, true],
           ]) {
             const [right] = await pagesOf(engine, { ...query, value: 'secret-1' }, list);
@@ -269,7 +267,9 @@ describe('searchable in package.yaml', () => {
   const codesOf = (line) => {
     const texts = { ...orders(), 'package.yaml': `${orders()['package.yaml']}${line}\n` };
     const files = Object.entries(texts).map(([path, text]) => ({ path, content: Buffer.from(text) }));
-    return compilePackage(files).findings.map(({ code, place }) => `${code} ${place.file}:${place.line}`);
+    return runAtOnce(newPackageSteps(files, {})).findings.map(
+      ({ code, place }) => `${code} ${place.file}:${place.line}`,
+    );
   };
 
   it('is refused where it is no list of paths or is sensitive', () => {

@@ -81,7 +81,7 @@ const BODIES = [
   [/\/retries$/, { retries: 9 }],
   [/interrupted-calls/, { action: 'let-go' }],
   [/\/resolve$/, { result: {} }],
-  [/\/block$/, { reason: 'leak' }],
+  [/\/(block|reveal)$/, { reason: 'leak' }],
   [/\/priority$/, { priority: 9 }],
   [/^\/sutra.*\/variables$/, { variables: { a: 1 } }],
   [/\/move$/, { moves: [{ from: 'work-it', to: 'mail-it' }] }],

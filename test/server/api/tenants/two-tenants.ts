@@ -40,7 +40,12 @@ export async function order(caller, place) {
 
 /** Every role that a tenant's own people can have. */
 export function everyRole(scope) {
-  const roles = ['operator', 'worker', 'producer', ...(scope.channels ? [] : ['user', 'deployer'])];
+  const roles = [
+    'operator',
+    'worker',
+    'producer',
+    ...(scope.channels ? [] : ['user', 'deployer', 'revealer']),
+  ];
   return roles.map((role) => ({ role, ...scope }));
 }
 

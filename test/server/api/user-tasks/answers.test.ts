@@ -28,40 +28,9 @@ const SECRET = {
   'forms/request.json': FILES['forms/request.json'],
   'flows/caller.yaml': 'steps: [{ flow: secret }]',
   'flows/secret.yaml': `variables: { city: { sensitive: true } }\nsteps: [${step('A', 'request')}]`,
-  'flows/ballot.yaml': `variables: { vote: { sensitive: true } }\nsteps: [${step('A', 'request', ', output: vote')}]`,
-  'flows/wiped.yaml': `variables: { city: { sensitive: true } }
-steps: [${step('A', 'request')}, { set: { city: null, reason: null } }]`,
-  'forms/travel.json': JSON.stringify(objectOf([], { approved: flag, town: text })),
-  'flows/copied.yaml': `variables: { home: { sensitive: true } }
-steps:
-  - ${step('A', 'travel')}
-  - ${step('B', 'travel')}
-  - ${step('C', 'travel')}
-  - set: { home: =town }
-  - set: { home: null, town: null }`,
-  'flows/quoted.yaml': `variables: { code: { sensitive: true } }
-steps:
-  - ${step('A', 'quoting')}
-  - ${step('B', 'quoting')}
-  - set: { code: =town }
-  - set: { code: null, town: null, remark: null }`,
-  'forms/quoting.json': JSON.stringify(objectOf([], { approved: flag, town: text, remark: text })),
-  'flows/passed.yaml': `steps:
-  - ${step('A', 'place')}
-  - ${step('B', 'place')}
-  - { flow: far, input: { given: =place } }
-  - set: { place: null }`,
-  'forms/place.json': JSON.stringify(objectOf([], { approved: flag, place: text })),
-  'flows/taken.yaml': `variables: { code: { sensitive: true } }
-steps: [{ flow: asking, output: got }, { set: { code: =got.spot } }, { set: { code: null, got: null } }]`,
-};
-const FAR = {
-  'package.yaml': "labels: { tenant: bank, module: far, version: '1' }",
-  'forms/spot.json': JSON.stringify(objectOf([], { approved: flag, spot: text })),
-  'flows/far.yaml': `variables: { site: { sensitive: true } }
-inputs: { given: string }
-steps: [{ set: { site: =given } }]`,
-  'flows/asking.yaml': `inputs: {}\nsteps: [${step('A', 'spot')}, ${step('B', 'spot')}]\nresult: { spot: =spot }`,
+  'flows/ballot.yaml': `variables: { vote: { sensitive: true } }\nsteps: [${step('A', 'verdict', ', output: vote')}]`,
+  'flows/public.yaml': `steps: [${step('A')}]`,
+  'forms/verdict.json': FILES['forms/verdict.json'],
 };
 const YES = { approved: true, reason: 'The photos match' };
 
@@ -79,7 +48,6 @@ for (const target of anyDatabase()) {
           ...files,
           'package.yaml': `labels: { tenant: ${tenant}, module: cases, version: '1' }`,
         });
-      await admin.deploy(FAR);
       const clerk = (name) => principalWith(admin, [{ role: 'user' }], { name, groups: ['staff'] });
       [ann, bob] = [await clerk('ann'), await clerk('bob')];
     });
@@ -176,45 +144,24 @@ for (const target of anyDatabase()) {
       assert.doesNotMatch(JSON.stringify(await list(brief, 'completed=true&withSummaries=true')), /"Jo"/);
     });
 
-    it('keeps no sensitive answer, nor a copy of one', async () => {
-      for (const [flow, names] of [
-        ['caller', ['approved']],
-        ['ballot', []],
-        ['wiped', ['approved']],
-      ]) {
+    it('keeps no answer to a form that names a secret, nor one that goes into a sensitive variable', async () => {
+      const reason = 'lives in Llandudno';
+      for (const [flow, more] of [
+        ['caller', { city: 'Llandudno' }],
+        ['ballot', {}],
+      ] as const) {
         const task = await open(admin, flow, {}, 'bank');
-        await answer(task, { approved: true, city: 'Llandudno', reason: 'lives in Llandudno' });
-        assert.deepEqual(
-          (await summaryOf(ann, task)).answer.map(({ name }) => name),
-          names,
-        );
+        await answer(task, { approved: true, reason, ...more });
+        assert.deepEqual((await summaryOf(ann, task)).answer, []);
       }
-      const short = await open(admin, 'secret', {}, 'bank');
-      await answer(short, { approved: true, city: 'Ulm', reason: 'lives in Ulm' });
-      assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno|Ulm/);
+      assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno/);
     });
 
-    it('keeps no answer or fact that a later step copies into a sensitive variable', async () => {
-      const first = await open(admin, 'copied', { amount: 5 }, 'bank');
-      const second = await answer(first, { approved: true, town: 'Aberystwyth' });
-      await answer(await answer(second, { town: 'Aberystwyth' }), { town: 'Aberystwyth' });
-      for (const task of [first, second]) {
-        const summary = await summaryOf(admin, task);
-        assert.doesNotMatch(JSON.stringify(summary), /Aberystwyth/);
-        assert.deepEqual(summary.facts, [{ name: 'amount', value: 5 }]);
-      }
+    it('keeps the answer to another form of the same package', async () => {
+      const task = await open(admin, 'public', { city: 'Llandudno' }, 'bank');
+      await answer(task, YES);
+      const { facts, answer: kept } = await summaryOf(ann, task);
+      assert.deepEqual([facts, kept.map(({ value }) => value)], [[], Object.values(YES)]);
     });
-
-    for (const [flow, what, entered] of [
-      ['quoted', 'quotes such an answer', { town: 'Aberystwyth', remark: 'near Aberystwyth' }],
-      ['passed', "another package's flow copies into a sensitive variable", { place: 'Aberystwyth' }],
-      ['taken', 'a caller in another package copies into a sensitive variable', { spot: 'Aberystwyth' }],
-    ] as const)
-      it(`keeps no answer that ${what}`, async () => {
-        const first = await open(admin, flow, {}, 'bank');
-        await answer(await answer(first, { approved: true, ...entered }), {});
-        const kept = (await summaryOf(admin, first)).answer.map(({ name }) => name);
-        assert.deepEqual(kept, ['approved']);
-      });
   });
 }

@@ -67,6 +67,24 @@ for (const target of anyDatabase()) {
       assert.equal((await engine.instance(started.id)).status, 'completed');
     });
 
+    test('Camunda 7: an answer is hidden if its form names a secret, although nobody checks that form', async () => {
+      const rest = new CamundaRest(engine);
+      const declared =
+        '<bpmn:extensionElements><q:variables xmlns:q="urn:sutra:q:1.0"><q:variable name="pin" sensitive="true"/></q:variables></bpmn:extensionElements>';
+      const asking = (field: string): string => `<bpmn:userTask id="${field}Task"><bpmn:extensionElements>
+        <camunda:formData><camunda:formField id="${field}" type="string"/></camunda:formData>
+        </bpmn:extensionElements></bpmn:userTask>`;
+      const steps = inARow({ nameTask: asking('name'), pinTask: asking('pin') });
+      await rest.deploy({ 'safe.bpmn': camundaModel({ safe: declared + steps }) });
+      const { id } = await rest.post('process-definition/key/safe/start', {});
+      for (const name of ['first', 'second']) {
+        const [task] = await list(engine, `instanceId=${id}`);
+        await rest.post(`task/${task.id}/complete`, { variables: { [name]: { value: 'said' } } }, 204);
+      }
+      const { variables, hiddenBy } = await engine.instance(id);
+      assert.deepEqual([variables.first, hiddenBy.second], ['said', 'pin']);
+    });
+
     test("Camunda 8's client: search, assign, read the form and complete", async () => {
       const client = clientFor(engine.url);
       const extensions =

@@ -64,17 +64,14 @@ for (const target of testDatabases()) {
       assert.deepEqual(pages.flat().sort(), titles.filter((title) => title !== 'Usual').sort());
     });
 
-    it('neither finds nor shows a sensitive value, even after its variable has changed', async () => {
+    it('neither finds nor lists a title that came from a secret, even after its variable has changed', async () => {
       const task = await open(admin, 'card', { card: '4111222233334444' });
-      assert.deepEqual(
-        [idsOf(await list(admin, 'title=check')), await list(admin, 'title=41112')],
-        [[task.id], []],
-      );
+      const texts = ['check', '41112', 'withheld'];
+      assert.equal(task.name, '[withheld]');
+      for (const text of texts) assert.deepEqual(await list(admin, `title=${text}`), []);
       assert.equal(await outcomeOf(act(admin, task, 'complete')), 200);
-      assert.deepEqual(
-        [namesOf(await completed(admin, 'title=check')), await completed(admin, 'title=41112')],
-        [[task.name], []],
-      );
+      assert.deepEqual(namesOf(await completed(admin, `ids=${task.id}`)), ['[withheld]']);
+      for (const text of texts) assert.deepEqual(await completed(admin, `title=${text}`), []);
     });
 
     it('shows a clerk what they have completed, until the instance is erased or purged', async () => {

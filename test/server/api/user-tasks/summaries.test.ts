@@ -26,10 +26,7 @@ for (const target of testDatabases()) {
       });
       await admin.deploy(
         packageOf('cards', {
-          'flows/card.yaml': `variables: { card: { sensitive: true } }\nsteps: [${ASK}]`,
-          'flows/calling.yaml': `${CARD}\nsteps: [{ flow: called, input: { shop: =shop } }]`,
-          'flows/called.yaml': `inputs: { shop: string }\nsteps: [${ASK}]`,
-          'flows/looping.yaml': `${CARD}\nsteps: [{ for-each: line, in: '=for n in 1..150 return n', steps: [${ASK}] }]`,
+          'flows/card.yaml': `${CARD}\nsteps: [{ set: { copy: =card } }, ${ASK}]`,
         }),
       );
       ann = await principalWith(admin, [{ role: 'user' }], { name: 'ann', groups: ['sales'] });
@@ -62,37 +59,16 @@ for (const target of testDatabases()) {
       assert.equal((await summaryOf(admin, task, '&completed=true')).businessKey, 'patient-7');
     });
 
-    it('shows no sensitive value, nor a copy of one', async () => {
-      const card = '4111-2222-3333-4444';
-      const task = await open(admin, 'card', {
-        businessKey: `for ${card}`,
-        card,
-        copy: card,
-        shop: 'Corner',
-      });
-      for (const caller of [ann, admin]) {
-        const summary = await summaryOf(caller, task);
-        assert.doesNotMatch(JSON.stringify(summary), /4111/);
-        assert.deepEqual(summary.facts, [{ name: 'shop', value: 'Corner' }]);
-      }
+    it('shows nothing that came from a secret, and all else whatever it resembles', async () => {
+      const task = await open(admin, 'card', { card: '4111', shop: 'Corner', branch: '4111' });
+      const facts = [
+        { name: 'shop', value: 'Corner' },
+        { name: 'branch', value: '4111' },
+      ];
+      for (const caller of [ann, admin]) assert.deepEqual((await summaryOf(caller, task)).facts, facts);
+      await act(ann, task, 'complete');
+      assert.deepEqual((await summaryOf(ann, task, '&completed=true')).facts, facts);
     });
-
-    for (const flow of ['card', 'calling', 'looping'])
-      it(`masks a secret in the key, and nothing else: ${flow}`, async () => {
-        const card = '4111-2222-3333-4444';
-        for (const [businessKey, shown] of [
-          [`for ${card} today`, 'for [withheld] today'],
-          ['for 5500-6666-7777-8888 today', 'for 5500-6666-7777-8888 today'],
-        ]) {
-          // No variable holds this key, so only a reader of the instance gets it.
-          const start = { businessKey, variables: { card, shop: 'Corner' } };
-          const { body } = await admin.post(`/sutra/processes/${flow}/start?tenant=acme`, start);
-          const [task] = await list(admin, `instanceId=${body.instanceId}&limit=1`);
-          assert.equal((await summaryOf(admin, task)).businessKey, shown);
-          assert.equal((await admin.get(`${TASKS}/${task.id}`)).body.summary.businessKey, shown);
-          await admin.post(`/sutra/instances/${body.instanceId}/cancel`, {});
-        }
-      });
 
     it("tells a loop's tasks apart by their item, and counts what the caller may see, up to a limit", async () => {
       const { instanceId } = await open(admin, 'many', { a: 1, b: 2, c: 3, lines: ['pen', 'ink'] });

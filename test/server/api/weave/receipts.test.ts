@@ -120,7 +120,8 @@ for (const target of anyDatabase()) {
       assert.deepEqual((await complete(lease, { id: 'late' }, id)).body, answer.body);
       assert.equal(shown(await complete(lease, { id: 'other' }, id)), '409 WV-COMPLETION-CONFLICT');
       assert.equal(shown(await complete(sibling, { pan: '4111' })), '200 rejected');
-      assert.equal(await statusOf(instanceId), 'terminated');
+      // Both calls are guarded, so the cancellation waits for a person.
+      assert.equal(await statusOf(instanceId), 'running');
     });
 
     it('records an ignored receipt on a channel without a contract too', async () => {

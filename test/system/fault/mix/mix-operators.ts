@@ -123,7 +123,7 @@ export class MixOperators {
       this.#patches += 1;
       await this.#write(seen, `patch${String(this.#patches)}`, this.#patches);
     } else {
-      const reason = { reason: 'not wanted' };
+      const reason = { reason: 'not wanted', abandon: true };
       await this.#command(seen, 'cancelled', `/sutra/instances/${seen.id}/cancel`, reason);
     }
   }

@@ -31,7 +31,7 @@ export function mixPackage(version: Version, peerUrl: string): Record<string, st
     definitions: '<dataStore id="books-store" name="books"/>',
     channels: `  - { name: orders, transport: http, bind: "POST /channels/orders", ack-mode: on-persist }
   - { name: picks, transport: pull }
-  - { name: ships, transport: pull }
+  - { name: ships, transport: pull, task: { effect: harmless } }
   - { name: packs, transport: pull }
   - { name: notices, transport: http, bind: "${peerUrl}" }`,
     processes: {

@@ -10,7 +10,7 @@ import { planOfVersion } from './versions.ts';
 import type { View } from './world.ts';
 
 /** The history or an incident has told a person of these effects in another way. */
-const TOLD_OTHERWISE = ['notUndone', 'undoSkipped'];
+const TOLD_OTHERWISE = ['notUndone', 'callAbandoned'];
 
 const isCancellation = ({ event }): boolean => event === 'cancelling' || event === 'cancelled';
 
@@ -81,7 +81,10 @@ export function checkWarnings(
     const doneCount = effectsOn(id).filter(({ isReported }) => isReported).length;
     const toldCount =
       count(view, TOLD_OTHERWISE, id) + view.incidents.filter(({ elementId }) => elementId === id).length;
-    const coveredCount = undoers.reduce((sum, each) => sum + accountedFor(each) * each.runCount, toldCount);
+    // The undo steps that the work had before a migration still stand for it.
+    const former = migrationCount === 0 ? [] : undoersOf(other.find(({ step }) => step.id === id));
+    const covering = [...undoers, ...former.filter((each) => !undoers.some((own) => own.id === each.id))];
+    const coveredCount = covering.reduce((sum, each) => sum + accountedFor(each) * each.runCount, toldCount);
     demand(
       coveredCount >= doneCount,
       `rule 5: not named by a ${isCancelled ? 'cancellation' : 'migration'}`,

@@ -4,7 +4,7 @@ import { hasFewerRuns } from '../../../support/enough-runs.ts';
 import { Random } from '../random.ts';
 import { sagaPlan, tidyStory } from './cancelled-sagas.ts';
 import { coreStage } from './core-world.ts';
-import { withChoices } from './plan.ts';
+import { withChoices } from './random-plans.ts';
 import { Simulation, storyText } from './simulate.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);

@@ -2,6 +2,7 @@
 import { sha256 } from '../../../../base/sha256.ts';
 import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import { byNoWorker } from '../../../../engine/ports/task-completion.ts';
+import { isTaskInDoubt } from '../../../../engine/store/tasks/doubt.ts';
 import { termsOf } from '../../../../engine/store/tasks/stored-terms.ts';
 import { endAttempt } from '../../../../engine/tasks/end-attempt.ts';
 import { reportHash } from '../../../../engine/tasks/receipts.ts';
@@ -101,9 +102,9 @@ export class CoreTasks {
       lockOwner: null,
       lockTokenHash: null,
       visibleMs: endedMs + (next.delayMs ?? 0),
-      hasIncident: next.incidentCode !== null && !next.isCaught,
+      incidentCode: next.isCaught ? null : next.incidentCode,
     });
-    return next.isCaught ? row.policy.terminalWaitId : null;
+    return row.policy.overdue?.waitId ?? (next.isCaught ? row.policy.terminalWaitId : null);
   }
 
   withdraw(key: string): void {
@@ -116,8 +117,10 @@ export class CoreTasks {
   }
 
   block(): void {
-    for (const row of this.rows.values())
-      if (row.expectsAnswer) Object.assign(row, { state: 'blocked', lockOwner: null, lockTokenHash: null });
+    for (const row of [...this.rows.values()].filter(({ expectsAnswer }) => expectsAnswer)) {
+      if (row.lockOwner !== null) row.policy = { ...row.policy, isInDoubt: true };
+      Object.assign(row, { state: 'blocked', lockOwner: null, lockTokenHash: null });
+    }
   }
 
   migrate({ idempotencyKey, deploymentId, elementId }): void {
@@ -127,21 +130,43 @@ export class CoreTasks {
   /** Returns whether a worker still holds the task. */
   interrupt(key: string, terminalWaitId: number): boolean {
     const row = this.ofKey(key);
-    row.policy = { ...row.policy, isUndoable: true, isInterrupted: true, terminalWaitId };
+    const marks = { isInDoubt: isTaskInDoubt(row), isUndoable: true, isInterrupted: true, terminalWaitId };
+    row.policy = { ...row.policy, ...marks, overdue: undefined };
     row.deadlineMs = 0;
     return row.lockOwner !== null;
+  }
+
+  /** Returns whether a worker still holds the task. */
+  markOverdue(key: string, waitId: number): boolean {
+    const row = this.ofKey(key);
+    row.policy = { ...row.policy, overdue: { waitId } };
+    row.deadlineMs = 0;
+    return row.lockOwner !== null;
+  }
+
+  stall(key: string, isInDoubt: boolean): void {
+    const row = this.ofKey(key);
+    if (row.state === 'blocked') return;
+    row.policy = { ...row.policy, isInDoubt: this.requestOf(key).isInDoubt, overdue: undefined };
+    row.incidentCode ??= `SUTRA.EXTERNAL_TASK.${isInDoubt ? 'OUTCOME_UNKNOWN' : 'TERMINAL'}`;
+    Object.assign(row, {
+      state: 'failed',
+      retries: 0,
+      deadlineMs: null,
+      lockOwner: null,
+      lockTokenHash: null,
+    });
   }
 
   requestOf(key: string) {
     const row = this.ofKey(key);
     if (row === undefined) return null;
     const isLocked = this.#isLocked(row);
-    const hasLostLock = row.lostLocks > 0 || (row.lockOwner !== null && !isLocked);
+    const hasLostLock = row.lockOwner !== null && !isLocked;
     return {
       busyUntilMs: isLocked ? row.visibleMs : null,
-      isInDoubt: row.policy.isInDoubt === true || hasLostLock,
+      isInDoubt: !row.policy.terms?.isReadOnly && (isTaskInDoubt(row) || hasLostLock),
       isTerminal: row.state === 'failed',
-      doubt: row.policy.doubt ?? (row.failures > 0 && !row.policy.isUndoable ? 'unstated' : null),
     };
   }
 

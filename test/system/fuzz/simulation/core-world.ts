@@ -19,7 +19,9 @@ import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks } from './core-tasks.ts';
-import { widestPlan, type Plan } from './plan.ts';
+import { fallbackPlan } from './outcomes/fallback-plans.ts';
+import type { Plan } from './plan.ts';
+import { widestPlan } from './random-plans.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, Request, View, World } from './world.ts';
@@ -34,9 +36,15 @@ const making = { outboxRowOf: outboxRows(settings, services), services, ceilings
 /** Compiling costs as much as many stories, so each plan gets many. */
 export const coreStage: Stage = {
   worldsFor,
-  planOf: widestPlan,
+  planOf: (random) => widestPlan(random),
   storiesPerPlan: 12,
   maxShrinkingRuns: 2_000,
+};
+
+/** Each plan of this stage has a call that its flow can leave. */
+export const fallbackStage: Stage = {
+  ...coreStage,
+  planOf: (random, index) => widestPlan(random, fallbackPlan(random, index)),
 };
 
 function worldsFor(plan: Plan): (() => World) | null {
@@ -58,6 +66,8 @@ class CoreWorld implements World {
   /** This maps the id of each timer to its due time. */
   readonly #timers = new Map<number, number>();
   readonly #history = [];
+  /** The API shows the history with public keys. */
+  readonly #shownHistory = [];
   readonly #warnings = [];
   readonly #waiting = new Set<Message>();
   /** This maps the key of each interrupted call that has an incident to that incident. */
@@ -124,7 +134,7 @@ class CoreWorld implements World {
     const decision = this.#tasks.decide(taskId, action, proof);
     const answer = decision.kind === 'end' ? { kind: 'applied', task: decision.facts } : decision;
     if (isLateResult({ action }, answer))
-      this.#history.push({ event: 'resultDropped', elementId: null, detail: { channel } });
+      this.#note({ event: 'resultDropped', elementId: null, detail: { channel } });
     // A withdrawn task only gives a receipt, which says `rejected` in place of `ignored` if the report has a secret.
     const isIgnored =
       answer.task?.receipt?.status === 'ignored' || (decision.kind === 'end' && decision.task === undefined);
@@ -180,8 +190,8 @@ class CoreWorld implements World {
     return this.#repairTask(taskId, { kind: 'resolve', outcome, actor: null, reason: null });
   }
 
-  async move(move): Promise<boolean> {
-    return this.#turn({ kind: 'move', moves: [move], variables: {} });
+  async move(move, abandons?: boolean): Promise<boolean> {
+    return this.#turn({ kind: 'move', moves: [move], variables: {}, abandons });
   }
 
   async fireTimer(waitId: number): Promise<boolean> {
@@ -214,18 +224,23 @@ class CoreWorld implements World {
         ? []
         : [{ kind: 'instance-failed', ...failure }]),
       ...tasks
-        .filter((task) => task.hasIncident && task.expectsAnswer)
-        .map(({ elementId }) => ({ kind: 'task-terminal', elementId })),
+        .filter((task) => task.incidentCode && task.expectsAnswer)
+        .map(({ id, elementId, incidentCode: code }) => ({
+          kind: 'task-terminal',
+          subjectId: id,
+          code,
+          elementId,
+        })),
       ...this.#callIncidents.values(),
     ];
     const shown = snapshotView(
       this.#snapshot,
       (deploymentId, id) => this.#models.get(deploymentId).processes.get(id),
-      'kept',
+      { reveals: true },
     );
     return {
       status,
-      history: this.#history,
+      history: this.#shownHistory,
       incidents,
       tasks,
       requests: [...this.#requests.values()],
@@ -238,7 +253,8 @@ class CoreWorld implements World {
     const instance = snapshotView(this.#snapshot, (deploymentId, id) =>
       this.#models.get(deploymentId).processes.get(id),
     );
-    return { instance, history: this.#history, failure: this.#snapshot.failure };
+    const failure = { ...this.#snapshot.failure, hiddenMessage: undefined };
+    return { instance, history: this.#history, failure, warnings: this.#warnings };
   }
 
   async close(): Promise<void> {
@@ -314,11 +330,13 @@ class CoreWorld implements World {
 
   #take(effect): void {
     const { kind, idempotencyKey: key, waitId } = effect;
-    if (kind === 'history') this.#history.push(effect);
+    if (kind === 'history') this.#note(effect);
     if (kind === 'warning') this.#warnings.push(effect);
     if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
     if (kind === 'timerCleared') this.#timers.delete(waitId);
     if (kind === 'callMigrated') this.#tasks.migrate(effect);
+    if (kind === 'callOverdue' && !this.#tasks.markOverdue(key, waitId)) this.#timers.set(waitId, this.nowMs);
+    if (kind === 'callStalled') this.#tasks.stall(key, effect.isInDoubt);
     if (kind === 'blocked') this.#tasks.block();
     if (kind === 'callWithdrawn' && !this.#requests.delete(key)) this.#tasks.withdraw(key);
     // A service that has accepted a request has left no row.
@@ -332,7 +350,7 @@ class CoreWorld implements World {
       this.#callIncidents.set(effect.call.idempotencyKey, {
         id: `${effect.call.idempotencyKey} ${this.#history.length}`,
         kind: 'outcome-unknown',
-        code: effect.call.state === 'awaited' ? 'SUTRA.CORE.REPORT_OVERDUE' : 'SUTRA.CORE.OUTCOME_UNKNOWN',
+        code: 'SUTRA.CORE.OUTCOME_UNKNOWN',
         elementId: effect.call.elementId,
         message: effect.undo
           ? undoMessage(effect.call, effect.undo)
@@ -342,6 +360,13 @@ class CoreWorld implements World {
     if (kind === 'send') this.#queue(effect);
     if (kind === 'reply')
       this.#answer((sent) => effect.requestIds?.includes(sent.key) ?? true, { reply: effect.body });
+  }
+
+  #note(entry): void {
+    const { key = null, idempotencyKey = key } = entry.detail;
+    const shown = idempotencyKey && { idempotencyKey: publicKeyOf(idempotencyKey) };
+    this.#history.push(entry);
+    this.#shownHistory.push({ ...entry, detail: { ...entry.detail, ...shown } });
   }
 
   #queue(send): void {
@@ -369,7 +394,7 @@ function actionOf(report: Report): object {
     const body = Buffer.from(JSON.stringify(report.result));
     return { kind: 'completed', result: { contentType: 'application/json', body } };
   }
-  const { outcome = null, retryAfterMs = null, doubt } = report;
+  const { outcome = null, retryAfterMs = null } = report;
   const unsaid = { code: null, details: null, retries: report.isFinal ? 0 : null, retryTimeoutMs: null };
-  return { kind: 'failed', message: 'the target is down', outcome, doubt, retryAfterMs, ...unsaid };
+  return { kind: 'failed', message: 'the target is down', outcome, retryAfterMs, ...unsaid };
 }

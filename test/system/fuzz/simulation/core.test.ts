@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { assertEnoughRuns, hasFewerRuns } from '../../../support/enough-runs.ts';
-import { coreStage } from './core-world.ts';
+import { coreStage, fallbackStage } from './core-world.ts';
+import { OUTCOME_SITUATIONS } from './outcomes/situations.ts';
 import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
 import {
@@ -20,44 +21,52 @@ import {
 import { Story } from './story.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
-const PLAN_COUNT = hasFewerRuns ? 45 : 180;
+const PLAN_COUNT = hasFewerRuns ? 30 : 110;
+const FALLBACK_COUNT = hasFewerRuns ? 11 : 66;
 
-test(
-  'the seven rules hold in random processes under random orders of events',
-  { timeout: 600_000 },
-  async () => {
-    const simulation = new Simulation(coreStage);
-    for (let index = 0; index < PLAN_COUNT; index += 1) {
-      const finding = await simulation.run(SEED, index);
-      if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
-    }
-    const { counts, sights } = simulation;
-    const missed = [
-      ...NOTATIONS,
-      'die',
-      'repeat-report',
-      'migrate',
-      'cancel',
-      'cancel-undoing',
-      'resolve',
-      'renew',
-      'record',
-      'redo',
-      'fire',
-      'overtake',
-      'omit',
-      'garble',
-      'respond',
-      'block',
-      'request',
-    ].filter((sight) => !sights.has(sight));
-    assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
-    assertEnoughRuns(
-      counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25,
-      JSON.stringify(counts),
-    );
-  },
-);
+test('the rules hold in random processes under random orders of events', { timeout: 600_000 }, async () => {
+  const simulation = new Simulation(coreStage);
+  for (let index = 0; index < PLAN_COUNT; index += 1) {
+    const finding = await simulation.run(SEED, index);
+    if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
+  }
+  const { counts, sights } = simulation;
+  const missed = [
+    ...NOTATIONS,
+    'die',
+    'repeat-report',
+    'migrate',
+    'cancel',
+    'cancel-undoing',
+    'resolve',
+    'renew',
+    'record',
+    'redo',
+    'fire',
+    'overtake',
+    'omit',
+    'garble',
+    'respond',
+    'block',
+    'request',
+  ].filter((sight) => !sights.has(sight));
+  assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
+  assertEnoughRuns(
+    counts.replies > 200 && counts.undos > 200 && counts.refusedPlans < 25,
+    JSON.stringify(counts),
+  );
+});
+
+test('the laws of an unknown outcome hold in every way of leaving a call', { timeout: 600_000 }, async () => {
+  const simulation = new Simulation(fallbackStage);
+  for (let index = 0; index < FALLBACK_COUNT; index += 1) {
+    const finding = await simulation.run(SEED, index);
+    if (finding !== null) assert.fail(storyText(await simulation.shrink(finding)));
+  }
+  const missed = OUTCOME_SITUATIONS.filter((situation) => !simulation.sights.has(situation));
+  assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
+  assertEnoughRuns(simulation.counts.refusedPlans < 4, JSON.stringify(simulation.counts));
+});
 
 test('the rules hold however and whenever an attempt of a payment ends', { timeout: 600_000 }, async () => {
   for (const plan of SITUATION_PLANS) {

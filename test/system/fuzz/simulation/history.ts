@@ -7,7 +7,7 @@ export const LEFT_ALONE = [
   'resultDropped',
   'signalDropped',
   'outcomeUnknown',
-  'undoSkipped',
+  'callAbandoned',
   'notUndone',
   'undoInterrupted',
 ];

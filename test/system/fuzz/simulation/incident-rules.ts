@@ -7,7 +7,7 @@ const RULE = 'rule 6: incident without a cause';
 
 /** @param settledKeys the keys of the calls whose outcome a worker or an operator has given between the two views */
 export function checkIncidentsClose(before: View, after: View, settledKeys: readonly string[]): void {
-  const { status, tokens, waits, tasks, incidents, interruptedCalls = [] } = after;
+  const { status, tokens, waits, tasks, incidents } = after;
   const ofKind = (wanted: string) => incidents.filter(({ kind }) => kind === wanted);
   const stuckId = incidents.find(({ code }) => code === 'SUTRA.CORE.JOIN_STUCK')?.elementId;
   const hasCause =
@@ -23,12 +23,13 @@ export function checkIncidentsClose(before: View, after: View, settledKeys: read
   demand(status !== 'failed' || hasCause || suspended.length > 0, RULE, 'the instance stays failed');
   demand(status === 'failed' || !isBlocked(after), 'rule 6: block lifted', `a blocked instance is ${status}`);
 
-  for (const { id, code, elementId, message } of ofKind('outcome-unknown')) {
+  for (const { id, elementId, message } of ofKind('outcome-unknown')) {
     const isAbout = (key: string): boolean => message.includes(`key ${key} `);
     const wasOpen = before.incidents.some((earlier) => earlier.id === id);
-    demand(!(wasOpen && settledKeys.some(isAbout)), RULE, `the outcome of ${elementId} is known`);
-    if (code !== 'SUTRA.CORE.REPORT_OVERDUE') continue;
-    const isAwaited = interruptedCalls.some((call) => !call.isPastUndoing && isAbout(call.idempotencyKey));
-    demand(isAwaited, RULE, `nothing waits for the report of ${elementId}`);
+    // A success that nothing can undo still needs a person.
+    const isNotUndone = ({ event, detail }): boolean =>
+      event === 'notUndone' && isAbout(detail.idempotencyKey);
+    const isKnown = settledKeys.some(isAbout) && !after.history.some(isNotUndone);
+    demand(!(wasOpen && isKnown), RULE, `the outcome of ${elementId} is known`);
   }
 }

@@ -1,5 +1,6 @@
 /** The ledger is what the world outside the engine knows: what was accepted, what was handed out, and what had an effect. */
 import { demand } from '../fuzz-failure.ts';
+import { CallAccounts } from './outcomes/call-accounts.ts';
 import { allSteps, type PlacedStep, type Plan } from './plan.ts';
 import { otherRequester } from './requests.ts';
 import { TaskAccounts, type Period } from './task-accounts.ts';
@@ -9,6 +10,7 @@ export class Ledger {
   readonly plan: Plan;
   readonly steps: ReadonlyMap<string, PlacedStep>;
   readonly accounts: TaskAccounts;
+  readonly calls: CallAccounts;
   /** The attempts whose workers have not ended yet, although their locks may have. */
   readonly held: Attempt[] = [];
   /** HTTP services have accepted these requests, and have yet to respond. */
@@ -22,6 +24,8 @@ export class Ledger {
   readonly settledKeys: string[] = [];
   /** The operator has tried the repairs with these verbs. */
   readonly repairs = new Set<string>();
+  /** The story has been in these situations (outcomes/situations.ts). */
+  readonly situations = new Set<string>();
   /** The operator has paused the services of these channels. */
   readonly paused = new Set<string>();
   /** The targets of calls recognise a repeated key, so this has one entry for each key. */
@@ -42,6 +46,7 @@ export class Ledger {
     this.plan = plan;
     this.steps = new Map(allSteps(plan.steps).map((placed) => [placed.step.id, placed]));
     this.accounts = new TaskAccounts(plan, this.steps);
+    this.calls = new CallAccounts(plan);
   }
 
   newMark(): string {
@@ -52,6 +57,12 @@ export class Ledger {
   saw(view: View): void {
     const { history } = view;
     this.accounts.saw(view);
+    // A target takes a key again that the engine sends again.
+    for (const { key } of this.calls.saw(view)) {
+      this.#barredKeys.delete(key);
+      this.#declinedKeys.delete(key);
+      this.situations.add('a retry under the same key');
+    }
     this.eventCount += 1;
     if (history.length > this.#entryCount) this.progressCount += 1;
     this.#entryCount = history.length;
@@ -65,6 +76,7 @@ export class Ledger {
   handedOut(attempt: Attempt, during: Period, lockMs: number): void {
     demand(!this.paused.has(attempt.channel), 'rule 4: paused', `${attempt.channel} has begun an attempt`);
     this.accounts.handedOut(attempt, during, lockMs);
+    this.calls.began(attempt);
     this.held.push(attempt);
     this.progressCount += 1;
   }
@@ -98,12 +110,14 @@ export class Ledger {
       this.#declinedKeys.delete(key);
       return;
     }
+    this.calls.reported(attempt, report);
     if (report.kind !== 'unlock') this.reports.push({ attempt, report });
   }
 
   delivered(request: Request): void {
     const { channel, idempotencyKey: key, body } = request;
     if (!this.effects.has(key)) this.effects.set(key, { channel, body, isReported: false });
+    this.calls.began(request);
     this.unanswered.push(request);
     this.progressCount += 1;
   }
@@ -116,6 +130,7 @@ export class Ledger {
       return;
     }
     this.settledKeys.push(key);
+    this.calls.answered(key, true, mark);
     Object.assign(this.effects.get(key), { isReported: true, result });
     this.accepted(channel, mark);
   }
@@ -123,7 +138,19 @@ export class Ledger {
   /** An operator gives the task more attempts. */
   retried(task: View['tasks'][number], attempts: number, nowMs: number): void {
     this.accounts.retried(task, attempts, nowMs);
+    const { channel, idempotencyKey: key } = task;
+    this.calls.decided(key);
+    if (this.accounts.optionsOf(channel).effect === 'once' && this.mayHaveEffect(key))
+      Object.assign(this.calls.get(key) ?? {}, { isWaived: true });
     this.progressCount += 1;
+  }
+
+  /** Whether the key has had its effect, or a worker that still runs can give it one. */
+  mayHaveEffect(key: string): boolean {
+    const isShut = this.#declinedKeys.has(key) || this.#barredKeys.has(key);
+    return (
+      this.effects.has(key) || (!isShut && this.held.some(({ idempotencyKey }) => idempotencyKey === key))
+    );
   }
 
   /** An operator asks the target whether the key had its effect, and makes sure that it gets none afterwards. */

@@ -9,9 +9,10 @@ import { eventually } from '../../../support/eventually.ts';
 import { programArguments } from '../../../support/program.ts';
 import { Random } from '../random.ts';
 import type { Plan } from './plan.ts';
+import { widePlan } from './random-plans.ts';
 import { ProcessWorld } from './replica-world.ts';
 import type { Stage } from './simulate.ts';
-import { compilePlan, packageOf, TENANT } from './write-package.ts';
+import { isDeployable, packageOf, TENANT } from './write-package.ts';
 
 const COMMAND = programArguments(new URL('tiny-replica.ts', import.meta.url));
 const PATIENCE_MS = 120_000;
@@ -39,6 +40,7 @@ SELECT EXISTS (SELECT FROM timer WHERE instance_id = $1 AND NOT held AND due_at 
   ) AS "hasOther"`;
 
 export class ReplicaStage implements Stage {
+  readonly planOf = (random: Random): Plan => widePlan(random);
   readonly storiesPerPlan = 2;
   readonly maxShrinkingRuns = 40;
   readonly tenant = TENANT;
@@ -94,7 +96,7 @@ export class ReplicaStage implements Stage {
 
   /** Each world has its own module, with two deployments. */
   worldsFor(plan: Plan): (() => ProcessWorld) | null {
-    if (compilePlan(plan) === null) return null;
+    if (!isDeployable(plan)) return null;
     return () => {
       const module = `story-${++this.#count}`;
       const deploy = (version: string) =>

@@ -135,16 +135,19 @@ export class ReplicaWorld implements World {
   async report(attempt: Attempt, report: Report): Promise<boolean> {
     const { taskId, workerId, lockToken } = attempt;
     const quote = quoteInError(attempt);
-    const { kind, completionId, result, outcome, doubt, retryAfterMs } = report;
+    const { kind, completionId, result, outcome, retryAfterMs } = report;
     const retryAfter = retryAfterMs && `PT${retryAfterMs / 1000}S`;
     const fields = {
       complete: { completionId, result },
-      'bpmn-error': { completionId, errorCode: ERROR_CODE, errorMessage: `declined${quote}` },
+      'bpmn-error': {
+        completionId,
+        errorCode: ERROR_CODE,
+        errorMessage: `declined${quote}${report.isContradiction ? ' after all' : ''}`,
+      },
       failure: {
         completionId,
         errorMessage: `the target is down${quote}`,
         outcome,
-        doubt,
         retryAfter,
         ...(report.isFinal && { retryable: false }),
       },
@@ -214,8 +217,8 @@ export class ReplicaWorld implements World {
     return this.#postOnce(`/admin/external-tasks/${taskId}/resolve`, { result });
   }
 
-  move(move): Promise<boolean> {
-    return this.#postOnce(`/admin/instances/${this.#instanceId}/move`, { moves: [move] });
+  move(move, abandon = false): Promise<boolean> {
+    return this.#postOnce(`/admin/instances/${this.#instanceId}/move`, { moves: [move], abandon });
   }
 
   fireTimer(waitId: number): Promise<boolean> {
@@ -243,10 +246,20 @@ export class ReplicaWorld implements World {
   }
 
   async cancel(compensates = false): Promise<void> {
-    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, compensates ? { compensate: true } : {});
+    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, { abandon: !compensates });
   }
 
+  /** The rules need the real variables. */
   async view(): Promise<View> {
+    const shown = await this.#shownView();
+    if (shown.hiddenBy === undefined) return shown;
+    const { body } = await this.#post(`/sutra/instances/${this.#instanceId}/reveal`, {
+      reason: 'simulation',
+    });
+    return { ...shown, variables: body.variables };
+  }
+
+  async #shownView(): Promise<View> {
     const id = this.#instanceId;
     const get = async (path: string) => (await this.#stage.call('GET', path)).body;
     // A lock may expire meanwhile, so each consequence is read before its cause.
@@ -270,7 +283,7 @@ export class ReplicaWorld implements World {
       events: await get(`/sutra/events/${id}?wait=false`),
       history: await get(`/sutra/instances/${id}/history?limit=200`),
       attempts: await get(`/sutra/instances/${id}/attempts`),
-      instance: await this.view(),
+      instance: await this.#shownView(),
     };
   }
 

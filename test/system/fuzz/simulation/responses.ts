@@ -24,15 +24,12 @@ const STATUSES_IN_DOUBT = new Map<Ending, readonly number[]>([
 
 /** Returns the fields that a portable call adds to its report, or null if an API cannot end the attempt so. */
 export function responseOf(ending: Ending, attempt: Attempt, ledger: Ledger): Partial<Report> | null {
-  const { plan, steps, accounts, reports } = ledger;
+  const { steps, accounts, reports } = ledger;
   const isUndo = attempt.channel.startsWith('undo-');
-  const { isConnector, attempts } = steps.get(attempt.channel.replace('undo-', ''))?.step ?? {};
+  const { isConnector } = steps.get(attempt.channel.replace('undo-', ''))?.step ?? {};
   const isInDoubt = accounts.isInDoubt(attempt.taskId);
   const statuses = (isInDoubt && STATUSES_IN_DOUBT.get(ending)) || STATUSES.get(ending);
   if (statuses === undefined || (ending === ENDINGS.decline && !isConnector)) return null;
-  const needsPerson = isInDoubt && ending === ENDINGS['give-up'];
-  // A handler may take the last word of a worker, but not a refusal in doubt. Stories of tenants play that by HTTP alone.
-  if (needsPerson && attempts !== undefined && !isUndo && plan.twin === 'transport') return null;
   if (isUndo && ending === ENDINGS.complete && reports.length % 2 === 0) return { status: 204, result: {} };
-  return { status: statuses[reports.length % statuses.length], needsPerson };
+  return { status: statuses[reports.length % statuses.length] };
 }

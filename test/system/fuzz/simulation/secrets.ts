@@ -1,12 +1,12 @@
 /**
- * Rule 7: nobody who only reads sees a sensitive value. Each flow and each run of a loop gets one, and passes it to its calls. The
+ * Rule 7: nobody who only reads sees a secret, or a value that came from one. Each flow and each run of a loop gets one, and passes it to its calls. The
  * workers quote it in all that they report, and the flow clears it at its end.
  *
  * Calls also get a value that is computed from it, and one that it chooses. The first call of a flow or a run gets a transient secret, and
  * the later calls get its answer, from which the worker takes that secret.
  *
- * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
- * data that resembles it. Views hide such data only while a variable holds the card.
+ * Its converse: data that no secret has reached is never hidden. Called flows and runs also get a card, and the main flow has
+ * data that resembles it. `../secrets` checks the same on more kinds of data, and this file among more kinds of events.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { FuzzFailure } from '../fuzz-failure.ts';
@@ -15,17 +15,11 @@ import { ADDED_STEP } from './versions.ts';
 import type { Attempt, World } from './world.ts';
 
 const CARD = { colour: 'plum', word: 'shush' };
-/** The secrets that are recognised by their patterns have signs that no ordinary data has. */
 const ONCE = '7~7~7~once';
 const MUM = '0~0~mum-';
 const CHOSEN = 'quietly';
 export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}|${CHOSEN}`, 'gi');
-const ORDINARY = {
-  id: 'ORD-plum-0042',
-  trade: 'plumbing',
-  state: 'beside a card',
-  other: 'unlike any secret',
-};
+const ORDINARY = { id: 'ORD-plum-0042', colour: CARD.colour, state: 'beside a card' };
 
 /** Adds the sensitive variables to a flow's file. */
 export function withSecrets(plan, id: string, flow) {
@@ -106,7 +100,7 @@ function quoteOf(...secrets): string {
   return secrets.map((secret) => (typeof secret === 'string' ? ` for ${secret}` : '')).join('');
 }
 
-/** Returns the fields in which a worker quotes the sensitive values of its task. A text with a known secret would hide the others. */
+/** Returns the fields in which a worker quotes the sensitive values of its task. */
 export function quotesIn({ body }: Attempt): Record<string, string> {
   return {
     note: quoteOf(body?.told, body?.word),
@@ -117,13 +111,8 @@ export function quotesIn({ body }: Attempt): Record<string, string> {
   };
 }
 
-/** Errors and published values also quote the card's short field inside a longer word. A result would show that. */
 export function quoteInError(attempt: Attempt): string {
-  const word = attempt.body?.word;
-  return (
-    Object.values(quotesIn(attempt)).join('') +
-    (typeof word === 'string' ? `, see G-${word} and a_${word}.pdf` : '')
-  );
+  return Object.values(quotesIn(attempt)).join('');
 }
 
 export async function checkSecrets(plan: Plan, world: World): Promise<void> {
@@ -133,15 +122,9 @@ export async function checkSecrets(plan: Plan, world: World): Promise<void> {
     const found = JSON.stringify(shown).match(SECRETS);
     if (found !== null) throw new FuzzFailure(`rule 7: ${place}`, `a reader sees ${found[0]}`);
   }
-  checkOrdinaryData(views.instance);
-}
-
-function checkOrdinaryData({ variables: { ordinary }, scopes }): void {
-  const isCardHeld = scopes.some(({ hiddenVariables }) =>
-    hiddenVariables.some((name) => name.startsWith('card_')),
-  );
-  if (isCardHeld ? ordinary?.other === ORDINARY.other : isDeepStrictEqual(ordinary, ORDINARY)) return;
-  throw new FuzzFailure('rule 7: ordinary data', `a reader sees only ${JSON.stringify(ordinary)}`);
+  const { ordinary } = views.instance.variables;
+  if (!isDeepStrictEqual(ordinary, ORDINARY))
+    throw new FuzzFailure('rule 7: ordinary data', `a reader sees only ${JSON.stringify(ordinary)}`);
 }
 
 const call = (id: string) => ({ id, kind: 'call', blocks: [] });

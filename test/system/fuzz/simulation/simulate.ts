@@ -2,7 +2,8 @@
 import { shorten } from '../../../../server/testing/shorten.ts';
 import { failureOf, type Failure } from '../fuzz-failure.ts';
 import { Random } from '../random.ts';
-import { planLines, smallerPlans, widePlan, withChoices, type Plan } from './plan.ts';
+import { planLines, smallerPlans, type Plan } from './plan.ts';
+import { withChoices } from './random-plans.ts';
 import { withRequest } from './requests.ts';
 import { Story } from './story.ts';
 import type { World } from './world.ts';
@@ -10,8 +11,7 @@ import type { World } from './world.ts';
 export interface Stage {
   /** Returns a function that makes a fresh world for the plan, or null if the plan's package is refused. */
   worldsFor(plan: Plan): Promise<(() => World) | null> | (() => World) | null;
-  /** Default: a wide plan. */
-  readonly planOf?: (random: Random) => Plan;
+  readonly planOf: (random: Random, index: number) => Plan;
   readonly storiesPerPlan: number;
   readonly maxShrinkingRuns: number;
 }
@@ -28,7 +28,7 @@ export interface Finding extends Script {
 
 export class Simulation {
   readonly counts = { plans: 0, refusedPlans: 0, stories: 0, events: 0, inputs: 0, replies: 0, undos: 0 };
-  /** This counts the events by their verbs, and the stories by their notations. */
+  /** This counts the events by their verbs, and the stories by their notations and situations. */
   readonly sights = new Map<string, number>();
   readonly #stage: Stage;
 
@@ -38,7 +38,7 @@ export class Simulation {
 
   /** Plays the stories of the plan that seed and index decide, up to the first one that breaks a rule. */
   async run(seed: number, index: number): Promise<Finding | null> {
-    const drawn = (this.#stage.planOf ?? widePlan)(new Random(seed, index, 'plan'));
+    const drawn = this.#stage.planOf(new Random(seed, index, 'plan'), index);
     const chosen = withChoices(drawn, new Random(seed, index, 'choices'));
     const plan = withRequest(chosen, new Random(seed, index, 'request'));
     const makeWorld = await this.#stage.worldsFor(plan);
@@ -92,6 +92,7 @@ export class Simulation {
     counts.undos += [...ledger.effects.values()].filter(({ channel }) => channel.startsWith('undo-')).length;
     for (const sight of [
       notation,
+      ...ledger.situations,
       ...(request ? ['request'] : []),
       ...events.map((event) => event.split(' ')[0]),
     ])

@@ -1,6 +1,7 @@
 /** Random stories seldom combine a rare option with a rare ending at the right moment. These scripts have every such combination. */
 import { ENDINGS } from './endings.ts';
-import { WIDE_OPTIONS, type Plan, type PlanStep } from './plan.ts';
+import type { Plan, PlanStep } from './plan.ts';
+import { WIDE_OPTIONS } from './random-plans.ts';
 import { MAX_LOST_LOCKS } from './task-accounts.ts';
 import { deaths, step } from './tours.ts';
 

@@ -79,6 +79,7 @@ function ofWaits(rows, snapshot) {
   const awaited = interruptedCalls.filter(({ timer }) => timer !== null);
   const calls = [...waitsOf('call').filter(({ kept }) => kept === undefined), ...awaited];
   const timers = [...waitsOf('timer'), ...awaited.map(({ timer }) => timer)];
+  const runningIds = [...deadlineIds, ...awaited.map(({ timer }) => timer.id)];
   // The end of an attempt tells the instance by a timer with the call's id, which may outlast the call until it fires.
   const isNotice = (row): boolean =>
     !timers.some(({ id }) => id === row.wait_id) && Date.parse(row.due_at) <= Date.now();
@@ -100,7 +101,7 @@ function ofWaits(rows, snapshot) {
     ],
     timers: [
       rows.timer.filter((row) => !isNotice(row)).map((row) => [row.wait_id, row.held]),
-      timers.map(({ id }) => [id, isFailed && !deadlineIds.includes(id)]),
+      timers.map(({ id }) => [id, isFailed && !runningIds.includes(id)]),
     ],
     'user tasks': [
       rows.user_task.map((row) => row.token_id),

@@ -11,6 +11,9 @@ import { DAY_MS, ENDINGS, SDK_ERRORS, type Ending } from './endings.ts';
 import { checkIncidentsClose } from './incident-rules.ts';
 import { Ledger } from './ledger.ts';
 import { operate, otherRepairs, plainRepairs } from './operator.ts';
+import { checkEffectsAtRest, checkLaws } from './outcomes/laws.ts';
+import { checkQuiet } from './outcomes/quiet-laws.ts';
+import { situationsAt, situationsAtEnd, strandingEvents } from './outcomes/situations.ts';
 import type { Plan } from './plan.ts';
 import { checkRequester, completeTask, otherRequester, REQUESTER } from './requests.ts';
 import { responseOf } from './responses.ts';
@@ -32,7 +35,7 @@ const WORKERS_VERBS = /^(fetch|overtake|extend|mistake|contradict|repeat-report|
 const MAX_ROUNDS = 300;
 
 /** These events may close the incident of any undo step. */
-const CLOSING_VERBS = ['repair', 'redo', 'cancel', 'block'];
+const CLOSING_VERBS = ['repair', 'redo', 'force', 'cancel', 'block'];
 
 export class Story {
   readonly events: string[] = [];
@@ -65,6 +68,7 @@ export class Story {
       for (const isRepairing of [false, true]) {
         await this.#finish(isRepairing);
         checkAtRest(this.ledger, this.#view);
+        checkEffectsAtRest(this.ledger, this.#view);
         await checkSecrets(this.#plan, this.#world);
       }
       await this.#sights?.note('end', this.ledger, this.#view);
@@ -72,6 +76,7 @@ export class Story {
       await this.#world.close().finally(() => this.#world.neighbour?.close());
     }
     checkAtEnd(this.ledger, this.#view);
+    for (const name of situationsAtEnd(this.ledger, this.#view)) this.ledger.situations.add(name);
   }
 
   async begin(): Promise<void> {
@@ -79,6 +84,7 @@ export class Story {
     for (const job of this.#plan.jobs) await this.#world.enqueue(job);
     await this.surroundings.fetchAll();
     this.#view = await this.#world.view();
+    this.ledger.saw(this.#view);
     checkRequester(this.#plan, this.#view);
   }
 
@@ -88,11 +94,28 @@ export class Story {
   }
 
   async #improvise(random: Random): Promise<void> {
+    if (this.#plan.isWidest && random.chance(0.08)) return this.#haveGoodDay(random);
     // Faults from the first moment on would leave little to undo.
     const smoothCount = this.#plan.isWide ? random.pick([0, 0, 1, 2, 6]) : 0;
     for (let left = smoothCount; left > 0; left -= 1) await this.#tell('work');
-    for (let left = random.between(4, 40); left > 0 && !this.#isOver(); left -= 1)
-      await this.#tell(this.choose(random));
+    for (let left = random.between(4, 40); left > 0 && !this.#isOver(); left -= 1) {
+      const events =
+        this.#plan.isWide && random.chance(0.25) ? strandingEvents(this.ledger, this.#view, random) : [];
+      for (const event of events.length > 0 ? events : [this.choose(random)]) await this.#tell(event);
+      left -= Math.max(events.length - 1, 0);
+    }
+  }
+
+  /** Each attempt succeeds at once, while everything else happens as on any day. */
+  async #haveGoodDay(random: Random): Promise<void> {
+    for (let left = random.between(2, 20); left > 0 && !this.#isOver(); left -= 1) {
+      const event = this.choose(random);
+      const [verb, name] = event.split(' ');
+      if (verb in ENDINGS || verb === 'work') continue;
+      await this.#tell(event);
+      if (verb in LOCKS_MS) await this.#tell(`complete ${name}`);
+      if (verb === 'deliver') await this.#tell(`respond ${name}`);
+    }
   }
 
   async #tell(event: string): Promise<void> {
@@ -194,15 +217,24 @@ export class Story {
     const hasWork = this.#channels().some((channel) => !channel.startsWith('undo-'));
     const isUndoStuck = this.#view.incidents.some(({ elementId }) => elementId.startsWith('undo-'));
     return [
-      ...otherRepairs(this.#view).map((event) => ({
-        weight: event === 'fire' && !isUndoStuck ? 1 : 4,
+      ...otherRepairs(this.#view, this.ledger).map((event) => ({
+        weight: (event === 'fire' && !isUndoStuck) || event.startsWith('force') ? 1 : 4,
         event,
       })),
       { weight: hasWork ? 15 : 0, event: 'work' },
+      { weight: this.#hasCallAtRisk() ? 10 : 0, event: 'pass 200' },
       { weight: 2, event: 'migrate' },
       { weight: this.#plan.isWidest && this.ledger.effects.size > 0 ? 2 : 0, event: 'cancel-undoing' },
       { weight: this.#plan.isWidest && this.ledger.effects.size > 0 ? 0.5 : 0, event: 'block' },
     ];
+  }
+
+  /** Whether a timer can fire while a call is under way or in doubt. */
+  #hasCallAtRisk(): boolean {
+    const hasBegun = this.ledger.calls.all.some(
+      ({ leftAt, openAttempts }) => leftAt === null && openAttempts.size > 0,
+    );
+    return hasBegun && this.#waitsFor('timer').length > 0;
   }
 
   /** Fetches every task but those of undo steps, and completes them at the same time, so that they can share a commit. */
@@ -258,13 +290,17 @@ export class Story {
   /** Returns false if the event does not apply now. */
   async do(event: string): Promise<boolean> {
     const [verb, name, index = '0'] = event.split(' ');
+    const situations = situationsAt(this.ledger, this.#view, verb);
     const other = verb === 'other' && this.#world.neighbour.act(event.replace('other ', ''));
     if ((await (other || this.#act(verb, name, Number(index)))) === false) return false;
+    for (const situation of situations) this.ledger.situations.add(situation);
     await this.surroundings.fetchAll();
     const before = this.#view;
     this.#view = await this.#world.view();
     await this.#sights?.note(event, this.ledger, this.#view);
     this.ledger.saw(this.#view);
+    checkLaws(this.ledger, before, this.#view);
+    if (!this.#world.kill) checkQuiet(this.ledger, this.#view, this.#world.nowMs);
     checkReplies(this.ledger, this.#view);
     checkAnswers(this.ledger, this.#view);
     checkRequester(this.#plan, this.#view);
@@ -311,7 +347,7 @@ export class Story {
     const workerId = isPlain ? `worker-${ledger.eventCount}` : 'worker';
     const [attempt, during] = await this.#timed((world) => world.fetch(channel, LOCKS_MS[verb], workerId));
     if (attempt === null) return false;
-    const hasToken = !isPlain || ledger.accounts.optionsOf(channel).effect !== undefined;
+    const hasToken = !isPlain || ledger.accounts.needsToken(channel);
     ledger.handedOut(hasToken ? attempt : { ...attempt, lockToken: undefined }, during, LOCKS_MS[verb]);
     return true;
   }
@@ -325,12 +361,13 @@ export class Story {
   async #extend(attempt: Attempt): Promise<void> {
     const [isAccepted, during] = await this.#timed((world) => world.extend(attempt, LOCKS_MS.fetch));
     this.ledger.accounts.extended(attempt, isAccepted, during, LOCKS_MS.fetch);
+    if (isAccepted) this.ledger.calls.extended(attempt);
   }
 
   /** A worker reports on a task that it has never fetched. The holder then forgets a token that it needs. */
   async #mistake(attempt: Attempt): Promise<void> {
-    const { effect } = this.ledger.accounts.optionsOf(attempt.channel);
-    for (const workerId of ['stranger', ...(effect === undefined ? [] : [attempt.workerId])]) {
+    const needsToken = this.ledger.accounts.needsToken(attempt.channel);
+    for (const workerId of ['stranger', ...(needsToken ? [attempt.workerId] : [])]) {
       const report = { kind: 'failure', completionId: this.ledger.newMark(), result: { note: '' } };
       const isAccepted = await this.#world.report({ ...attempt, workerId, lockToken: undefined }, report);
       demand(
@@ -351,6 +388,7 @@ export class Story {
       ...report,
       kind: 'bpmn-error',
       result: { note: ' after all' },
+      isContradiction: true,
     });
     demand(!isAccepted, 'rule 3: another report', `an attempt of ${channel} has ended twice`);
     return true;

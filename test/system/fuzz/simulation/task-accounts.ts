@@ -2,6 +2,7 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { loadSettings } from '../../../../config/load.ts';
 import { demand } from '../fuzz-failure.ts';
+import { guardOf, undoEffectOf } from './outcomes/guards.ts';
 import { KEY_LIFETIME_MS, type PlacedStep, type Plan } from './plan.ts';
 import type { Attempt, Report, View } from './world.ts';
 
@@ -37,7 +38,6 @@ interface Account {
   beganAtMs: number;
   /** The first attempt that may have had its effect began at this time. */
   doubtSinceMs?: number;
-  isRefusedInDoubt?: boolean;
 }
 
 export class TaskAccounts {
@@ -68,11 +68,11 @@ export class TaskAccounts {
     };
     const account = getOrAdd(this.#accounts, taskId, () => fresh);
     demand(account.key === key, 'rule 4: key', `${task} came back with another key`);
-    demand(
-      getOrAdd(this.#taskIdsByKey, key, () => taskId) === taskId,
-      'rule 4: key',
-      `${task} has the key of another`,
-    );
+    const firstId = getOrAdd(this.#taskIdsByKey, key, () => taskId);
+    // An operator's retry repeats a call that has timed out under its key.
+    const isRepeated =
+      this.#steps.get(channel)?.step.hasTimeout && !this.#view?.tasks.some(({ id }) => id === firstId);
+    demand(firstId === taskId || isRepeated, 'rule 4: key', `${task} has the key of another`);
     if (account.holder !== null) {
       demand(during.toMs >= account.lockEnd.fromMs, 'rule 4: two holders', `${task} was still locked`);
       if (!account.holder.isProbe) account.lostLockCount += 1;
@@ -133,7 +133,6 @@ export class TaskAccounts {
     const { effect, delayMs, multiplier } = this.optionsOf(channel);
     const isLast = isFinal || (effect === 'once' && outcome === 'unknown');
     account.attemptsLeft = isLast ? 0 : account.attemptsLeft - (isProbe ? 0 : 1);
-    account.isRefusedInDoubt = isFinal && this.isInDoubt(taskId);
     if (outcome === 'unknown') account.doubtSinceMs ??= account.beganAtMs;
     account.notBeforeMs =
       atMs + Math.max(retryAfterMs, LEAST_DELAY_SHARE * delayMs * multiplier ** account.failureCount);
@@ -150,7 +149,6 @@ export class TaskAccounts {
       lostLockCount: 0,
       notBeforeMs: 0,
       holder: null,
-      isRefusedInDoubt: false,
     });
     const isWarned = ({ subjectId, code }) => subjectId === id && code === 'SUTRA.OUTBOX.KEY_EXPIRED';
     if (this.optionsOf(channel).effect === 'once') account.doubtSinceMs = undefined;
@@ -158,11 +156,18 @@ export class TaskAccounts {
   }
 
   isInDoubt(taskId: string): boolean {
-    return this.#accounts.get(taskId).doubtSinceMs !== undefined;
+    return this.#accounts.get(taskId)?.doubtSinceMs !== undefined;
   }
 
-  isRefusedInDoubt(taskId: string): boolean {
-    return this.#accounts.get(taskId)?.isRefusedInDoubt === true;
+  /** Whether the attempt is sure to have its lock still. */
+  hasLock(attempt: Attempt, nowMs: number): boolean {
+    const { holder, lockEnd } = this.#accounts.get(attempt.taskId) ?? {};
+    return holder === attempt && nowMs < lockEnd.fromMs;
+  }
+
+  /** Whether the channel's workers must send their lock tokens. */
+  needsToken(channel: string): boolean {
+    return ['once', 'idempotent'].includes(this.optionsOf(channel).effect);
   }
 
   /** An outage extends the locks that were valid when it began. Those of interrupted calls have a limit of their own. */
@@ -223,6 +228,7 @@ export class TaskAccounts {
       const isLost = holder !== null && nowMs >= lockEnd.fromMs;
       const isSpent =
         attemptsLeft === 0 ||
+        this.#steps.get(channel)?.step.hasTimeout ||
         this.#hasKeyExpired({ taskId: id, channel }, nowMs) ||
         (isLost && lostLockCount + 1 >= MAX_LOST_LOCKS) ||
         (isLost && (effect === 'once' || (spendsLostLocks && attemptsLeft === 1)));
@@ -238,7 +244,9 @@ export class TaskAccounts {
   optionsOf(channel: string) {
     const job = this.#plan.jobs.find(({ id }) => id === channel);
     const { options, attempts } = job ?? this.#steps.get(channel)?.step ?? {};
+    const undone = channel.startsWith('undo-') && this.#steps.get(channel.replace('undo-', ''));
     return {
+      ...(undone && { effect: undoEffectOf(this.#plan, undone) }),
       ...options,
       attempts: attempts ?? options?.retry?.attempts ?? (job === undefined ? 3 : 5),
       delayMs: 1000 * Number(options?.retry?.delay.match(/^PT(\d+)S$/)[1] ?? 0),
@@ -247,9 +255,10 @@ export class TaskAccounts {
     };
   }
 
-  /** The timeout of a call may cut its lock short. */
+  /** The timeout of a call may cut its lock short, unless its channel guards it. */
   #lock({ taskId, channel }: Attempt, { fromMs, toMs }: Period, lockMs: number): void {
-    const leastMs = this.#steps.get(channel)?.step.hasTimeout ? 0 : lockMs;
+    const placed = this.#steps.get(channel);
+    const leastMs = placed?.step.hasTimeout && guardOf(this.#plan, placed) !== 'channel' ? 0 : lockMs;
     const lockEnd = { fromMs: fromMs + leastMs, toMs: toMs + lockMs };
     Object.assign(this.#accounts.get(taskId), { lockEnd, graceCount: 0 });
   }

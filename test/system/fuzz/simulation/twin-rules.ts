@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import type { Ledger } from './ledger.ts';
-import type { Plan } from './plan.ts';
+import { allSteps, type Plan } from './plan.ts';
 import type { View, World } from './world.ts';
 
 const RULES = { tenant: 'rule 8: another tenant', transport: 'rule 9: another transport' };
@@ -12,6 +12,8 @@ const WORLDS = { tenant: ['beside a neighbour', 'alone'], transport: ['by a work
 const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const TIME_IN_MS = /(?<=Ms":)\d{12,13}/g;
 const ID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}|[\da-f]{16,}/g;
+/** In a loop over a list, this part of a key depends on the instance's id. */
+const PLACE = /(?<=:[cs])[\da-z]{16}/g;
 /** The second tenant's name is left as it is, so it shows. */
 const OWN_NAME = /(first|story)\d+x/g;
 
@@ -19,7 +21,6 @@ const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 const OUTCOME_UNKNOWN = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN';
 /** The codes of a task and of a delivery that say the same. */
 const SAME_CODES = {
-  'SUTRA.CALL.OUTCOME_UNKNOWN': 'SUTRA.CALL.TIMEOUT',
   'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED': TERMINAL,
   'SUTRA.OUTBOX.REFUSED': TERMINAL,
   'SUTRA.OUTBOX.OUTCOME_UNKNOWN': OUTCOME_UNKNOWN,
@@ -32,14 +33,17 @@ export class Sights {
   readonly #world: World;
   readonly #expected: readonly object[] | undefined;
   readonly #startMs: number;
+  readonly #ids: RegExp;
   readonly #numbers = new Map<string, number>();
 
   /** @param first the sights of the same story in the first world, if this is its twin */
-  constructor({ twin }: Plan, world: World, first?: Sights) {
+  constructor({ twin, steps }: Plan, world: World, first?: Sights) {
     this.#kind = twin;
     this.#world = world;
     this.#expected = first?.all;
     this.#startMs = world.nowMs;
+    const hasLoop = allSteps(steps).some(({ step }) => step.kind === 'each');
+    this.#ids = hasLoop ? new RegExp(`${PLACE.source}|${ID.source}`, 'g') : ID;
   }
 
   /** @throws FuzzFailure if the first world looked different */
@@ -65,7 +69,7 @@ export class Sights {
       .replaceAll(OWN_NAME, '$1')
       .replaceAll(TIME, (time) => `${Date.parse(time) - this.#startMs} ms`)
       .replaceAll(TIME_IN_MS, (time) => String(time - this.#startMs))
-      .replaceAll(ID, (id) => `id ${getOrAdd(this.#numbers, id, () => this.#numbers.size)}`);
+      .replaceAll(this.#ids, (id) => `id ${getOrAdd(this.#numbers, id, () => this.#numbers.size)}`);
     return JSON.parse(text);
   }
 }
@@ -74,9 +78,11 @@ function outcomeOf(
   { held, effects, inputs, accounts }: Ledger,
   { status, variables, tokens, incidents }: View,
 ): object {
-  // Only the relay names the doubt that is left after a refusal.
-  const codeOf = ({ code, subjectId }): string =>
-    code === TERMINAL && accounts.isRefusedInDoubt(subjectId) ? OUTCOME_UNKNOWN : (SAME_CODES[code] ?? code);
+  // Without a handler, only the relay names the doubt that is left after a refusal. Both leave the call to a person.
+  const codeOf = ({ code, subjectId }): string => {
+    const shared = SAME_CODES[code] ?? code;
+    return shared === TERMINAL && accounts.isInDoubt(subjectId) ? OUTCOME_UNKNOWN : shared;
+  };
   return {
     held: held.map(({ channel, idempotencyKey, body }) => ({ channel, idempotencyKey, body })),
     effects: [...effects],

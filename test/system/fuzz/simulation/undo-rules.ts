@@ -47,9 +47,9 @@ export function checkUndoing(ledger: Ledger, view: View): void {
     // BPMN's own compensation knows only the activities that have completed. Camunda has it too.
     const awaitsReports = hasReplies(plan) && !isCancelled;
     const owedCount = done.filter(({ isReported }) => isReported || awaitsReports).length;
-    // A failure without an outcome counts as a failure, so it leaves only `undoSkipped`.
-    const excuses = needsIncident ? ['undoSkipped'] : LEFT_ALONE;
-    const excusedCount = countAround(view, excuses, id);
+    const excuses = needsIncident ? ['callAbandoned'] : LEFT_ALONE;
+    const waivedCount = ledger.calls.all.filter(({ channel, isWaived }) => channel === id && isWaived).length;
+    const excusedCount = countAround(view, excuses, id) + waivedCount;
     // In Camunda 7, a worker's error that nothing catches ends its path.
     const endedCount = plan.notation === 'camunda7' ? count(view, ['errorThrown'], `undo-${id}`) : 0;
     const toldCount = Math.min(

@@ -23,8 +23,6 @@ export type Report = {
   readonly completionId: string;
   /** An API says the same with this status (responses.ts). */
   readonly status?: number | null;
-  /** The API refuses a request that is in doubt. */
-  readonly needsPerson?: boolean;
 } & (
   | { readonly kind: 'complete'; readonly result: object; readonly flaw?: 'invalid' | 'secret' }
   | { readonly kind: 'bpmn-error' }
@@ -32,7 +30,6 @@ export type Report = {
   | {
       readonly kind: 'failure';
       readonly outcome?: 'failed' | 'unknown';
-      readonly doubt?: 'unanswered';
       readonly retryAfterMs?: number;
       readonly isFinal?: boolean;
     }
@@ -58,13 +55,27 @@ export interface Message {
 export interface View {
   readonly status: 'running' | 'failed' | 'completed' | 'terminated';
   readonly variables: object;
-  readonly tokens: readonly { readonly id: number; readonly elementId: string; readonly state: string }[];
+  readonly tokens: readonly {
+    readonly id: number;
+    readonly scopeId: number;
+    readonly elementId: string;
+    readonly state: string;
+  }[];
+  readonly scopes: readonly {
+    readonly id: number;
+    readonly parentId: number | null;
+    readonly elementId: string;
+    /** The number of a loop's iteration. */
+    readonly index: number | null;
+    readonly called: object | null;
+  }[];
   readonly waits: readonly {
     readonly id: number;
     readonly kind: string;
     readonly elementId: string;
     readonly tokenId: number | null;
     readonly requestChannel?: string;
+    readonly idempotencyKey?: string;
     readonly isSuspended?: boolean;
   }[];
   readonly interruptedCalls?: readonly {
@@ -131,6 +142,7 @@ export interface World {
   resolveCall(number: number, isUndone: boolean, result?: object): Promise<boolean>;
   /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
+  /** Without `compensates`, the instance ends at once, and abandons its calls. */
   cancel(compensates?: boolean): Promise<void>;
   view(): Promise<View>;
   /** Returns all that a viewer can read about the instance, by where it stands. */
@@ -140,7 +152,7 @@ export interface World {
   /** Only a wide plan gets these four repairs. */
   renewTask?(taskId: string): Promise<boolean>;
   resolveTask?(taskId: string, result: object): Promise<boolean>;
-  move?(move: { tokenId: number; from: string; to: string }): Promise<boolean>;
+  move?(move: { tokenId: number; from: string; to: string }, abandons?: boolean): Promise<boolean>;
   fireTimer?(waitId: number): Promise<boolean>;
   /** Only the pure core has these three. A service accepts a request, and must repeat its response if the answer is `later`. */
   deliver?(request: Request): Promise<void>;

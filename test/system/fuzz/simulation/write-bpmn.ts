@@ -3,6 +3,8 @@ import { allSteps, itemsOf, stepRetryOf, takesMessage, type PlanStep } from './p
 import { undoIdOf } from './versions.ts';
 
 export const ERROR_CODE = 'DECLINED';
+/** A deployment refuses a race of calls that have effects, unless it has this mark. The laws must hold for the loser all the same. */
+export const INTENDED = 'CALLS_RACE';
 export const DURATIONS = { sleep: 'PT1M', timeout: 'PT3M', deadline: 'PT5M' };
 
 const REQUEST = '<q:request form="asking" candidateGroups="staff" startedBy="requester"/>';
@@ -24,7 +26,7 @@ const DIALECTS = {
   bpmn: {
     namespace: 'xmlns:q="urn:sutra:q:1.0"',
     declarations: extensions(
-      '<q:variables><q:variable name="businessKey"/><q:variable name="pause"/></q:variables>',
+      `<q:intended finding="${INTENDED}"/><q:variables><q:variable name="businessKey"/><q:variable name="pause"/></q:variables>`,
     ),
     pause: '=pause',
     task: ({ id, hasTimeout }) => ({
@@ -80,6 +82,7 @@ export function bpmnFile(
   return [
     `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" ${dialect.namespace} targetNamespace="urn:simulation">`,
     `<error id="declined" errorCode="${ERROR_CODE}"/>`,
+    ...all.flatMap(({ id, code }) => (code ? `<error id="error-${id}" errorCode="${code}"/>` : [])),
     ...(isMain ? ['<message id="message-begin" name="begin"/>'] : []),
     ...all
       .filter(takesMessage)
@@ -200,9 +203,9 @@ class ScopeWriter {
   }
 
   #guard(from: string, step: PlanStep): string {
-    const { id, event, continues, isInside, blocks } = step;
+    const { id, event, code, continues, isInside, blocks } = step;
     const definitions = {
-      error: '<errorEventDefinition/>',
+      error: code ? `<errorEventDefinition errorRef="error-${id}"/>` : '<errorEventDefinition/>',
       timer: timer(DURATIONS.deadline),
       message: this.#dialect.message(id),
     };
@@ -215,9 +218,13 @@ class ScopeWriter {
       inner.#add([], 'subProcess', `handler-${id}`, handler.text, 'triggeredByEvent="true"');
       return this.#add([from], 'subProcess', id, inner.text);
     }
-    // A timer or message stands on a lone call itself, where a failure of that call meets it.
+    // A timer, a message or an error of the engine stands on a lone call itself, where a failure of that call meets it.
     const [first, ...others] = blocks[0];
-    const isOnCall = first?.kind === 'call' && others.length === 0 && event !== 'error' && !step.undoes;
+    const isOnCall =
+      first?.kind === 'call' &&
+      others.length === 0 &&
+      (code !== undefined || event !== 'error') &&
+      !step.undoes;
     const guarded = isOnCall ? this.#task(from, first) : this.#add([from], 'subProcess', id, inner.text);
     const attached = `attachedToRef="${guarded}" cancelActivity="${!continues}"`;
     const handled = this.#handle(

@@ -1,6 +1,9 @@
 /** Writes a plan as the files of a package. */
 import { stringify } from 'yaml';
+import { runAtOnce } from '../../../../base/steps.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
+import { newPackageSteps } from '../../../../definitions/package/report/proofs.ts';
+import { effectOf, undoEffectOf } from './outcomes/guards.ts';
 import {
   allSteps,
   hasReplies,
@@ -15,7 +18,7 @@ import {
 import { REQUEST_FORM } from './requests.ts';
 import { withSecrets } from './secrets.ts';
 import { planOfVersion, undoIdOf } from './versions.ts';
-import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
+import { bpmnFile, DURATIONS, ERROR_CODE, INTENDED } from './write-bpmn.ts';
 
 export const TENANT = 'simulation';
 export const MODULE = 'core';
@@ -35,9 +38,17 @@ const LIMIT = { 'max-concurrent': 100 };
 const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
 
 /** Returns null if the compiler refuses the package. */
-export function compilePlan(plan: Plan, version = '1') {
-  const files = Object.entries(packageOf(plan, MODULE, version));
-  return compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) }))).model;
+export const compilePlan = (plan: Plan, version = '1') => compilePackage(filesOf(plan, version)).model;
+
+/** A deployment also refuses a package with a proven mistake. The pure core runs that too, as it does a stored one. */
+export const isDeployable = (plan: Plan): boolean =>
+  runAtOnce(newPackageSteps(filesOf(plan, '2'), {})).model !== null;
+
+function filesOf(plan: Plan, version: string) {
+  return Object.entries(packageOf(plan, MODULE, version)).map(([path, text]) => ({
+    path,
+    content: Buffer.from(text),
+  }));
 }
 
 export const secretNameOf = (tenant: string): string => `TOKEN_${tenant}`;
@@ -75,7 +86,10 @@ export function packageOf(
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own, form.request)],
   );
   for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
-    models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
+    models.push([
+      `flows/only-${step.id}.yaml`,
+      stringify({ intended: INTENDED, inputs: PAUSE_INPUT, steps: [bareCall(step)] }),
+    ]);
   const services = steps
     .filter(hasService)
     .map(({ id, hasCircuit, hasLimit }) => [id, { ...(hasCircuit && CIRCUIT), ...(hasLimit && LIMIT) }]);
@@ -83,7 +97,7 @@ export function packageOf(
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({
       channels: [
-        ...channelsOf(plan, steps, apiUrl && { tenant, apiUrl }),
+        ...channelsOf(plan, first, apiUrl && { tenant, apiUrl }),
         ...(hasNotices ? [{ name: 'notices', transport: 'pull' }] : []),
       ],
       ...(services.length > 0 && { services: Object.fromEntries(services) }),
@@ -96,8 +110,14 @@ export function packageOf(
   };
 }
 
-function channelsOf(plan: Plan, steps: readonly PlanStep[], api): object[] {
-  const pull = (name: string, task) => ({ name, transport: 'pull', ...(task && { task }) });
+/** Both versions declare the effects of the first, because a migration cannot change them. */
+function channelsOf(plan: Plan, first: Plan, api): object[] {
+  const firstSteps = new Map(allSteps(first.steps).map((placed) => [placed.step.id, placed]));
+  const pull = (name: string, task, effect?: string) => ({
+    name,
+    transport: 'pull',
+    ...((task ?? effect) && { task: { ...task, effect } }),
+  });
   const http = (name: string, waits: boolean) => ({
     name,
     transport: 'http',
@@ -105,32 +125,38 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[], api): object[] {
   });
   return [
     http('begin', false),
-    ...plan.jobs.map(({ id, options }) => pull(id, options)),
-    ...steps.flatMap((step) => {
+    ...plan.jobs.map(({ id, options }) => pull(id, options, options?.effect)),
+    ...allSteps(plan.steps).flatMap((placed) => {
+      const { step } = placed;
       if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
       if (step.kind === 'block') return step.undoes ? [pull(`undo-${step.id}`)] : [];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
+      const [effect, undoEffect] = [
+        effectOf(first, firstSteps.get(step.id) ?? placed),
+        undoEffectOf(plan, placed),
+      ];
       if (plan.isPortable) {
-        const undo = step.undoes ? [{ id: `undo-${step.id}`, isConnector: step.isConnector }] : [];
-        return [step, ...undo].map((each) => portableChannel(each, api));
+        const undo = portableChannel(
+          { id: `undo-${step.id}`, isConnector: step.isConnector },
+          undoEffect,
+          api,
+        );
+        return [portableChannel(step, effect, api), ...(step.undoes ? [undo] : [])];
       }
-      const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/' };
+      const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/', effect };
       const own = {
-        ...(step.isRemote ? remote : pull(step.id, step.options)),
+        ...(step.isRemote ? remote : pull(step.id, step.options, effect)),
         ...(step.hasSchema && { codec: 'urn:answer' }),
       };
-      return [own, ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
+      return [own, ...(step.undoes ? [pull(`undo-${step.id}`, undefined, undoEffect)] : [])];
     }),
   ];
 }
 
 /** The timeout is the longest, because it runs by the real clock. */
-function portableChannel(step: Partial<PlanStep>, api): object {
-  const { id: name, options, isConnector, hasShortKeys } = step;
-  const shared = {
-    ...(options?.effect && { effect: options.effect }),
-    ...(hasService(step) && { service: name }),
-  };
+function portableChannel(step: Partial<PlanStep>, effect: string, api): object {
+  const { id: name, isConnector, hasShortKeys } = step;
+  const shared = { effect, ...(hasService(step) && { service: name }) };
   if (api === undefined) return { name, transport: 'pull', task: shared };
   return {
     name,
@@ -149,6 +175,7 @@ function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel
     const answers = steps.filter(({ kind }) => kind === 'call').map((step) => [step.id, `=${step.id}`]);
     const result = { from: `="${id}"`, ...Object.fromEntries(answers) };
     return {
+      intended: INTENDED,
       inputs: { ...PAUSE_INPUT, ...(hasParcel && { parcel: 'context' }) },
       result,
       steps: flowSteps(steps),
@@ -157,7 +184,7 @@ function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel
   const alias = { key: { expression: '=order.businessKey', unique: true } };
   const asking = request && { form: 'asking', 'candidate-groups': 'staff', 'started-by': 'requester' };
   const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias, ...asking }] : [];
-  return { variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
+  return { intended: INTENDED, variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
 }
 
 function flowSteps(steps: readonly PlanStep[]): object[] {
@@ -240,6 +267,8 @@ const FLOW_STEPS = {
   sleep: ({ id }) => ({ wait: { timer: DURATIONS.sleep }, id }),
   broken: ({ id }) => ({ wait: { timer: { after: '=pause' } }, id }),
   throw: ({ id }) => ({ fail: ERROR_CODE, id }),
+  break: ({ id }) => ({ break: id, id }),
+  next: ({ id }) => ({ next: id, id }),
   ask: ({ id }, [body]) => [
     {
       wait: id,
@@ -272,9 +301,13 @@ const FLOW_STEPS = {
     ...(hasInputs && { output: id }),
     input: { pause: '=pause', ...(hasParcel && { parcel: `=${JSON.stringify(PARCEL)}` }) },
   }),
-  guard: ({ id, event, continues, undoes }, [body, handler]) => {
+  guard: ({ id, event, code, continues, undoes }, [body, handler]) => {
     const steps = [...(undoes ? [{ compensate: 'all', id: `compensate-${id}` }] : []), ...handler];
     const timer = { after: DURATIONS.deadline, continue: continues === true, steps };
-    return { try: body, id, ...(event === 'error' ? { 'on-error': { steps } } : { 'on-timeout': timer }) };
+    return {
+      try: body,
+      id,
+      ...(event === 'error' ? { 'on-error': { code, steps } } : { 'on-timeout': timer }),
+    };
   },
 };

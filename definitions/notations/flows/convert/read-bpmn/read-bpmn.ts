@@ -107,6 +107,7 @@ function readVariables(source: BpmnSource, process: XmlElement): readonly FlowVa
       .map((variable) => ({
         name: required(source, variable, 'name'),
         type: attribute(source, variable, 'type'),
+        ...(attributeOf(variable, 'shows') !== null && { shows: required(source, variable, 'shows') }),
         ...readVariableFlags((flag) => {
           const written = attributeOf(variable, flag.attribute);
           return written === null ? null : written === 'true';

@@ -8,6 +8,7 @@
 import { EngineError } from '../../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../../base/heap-limits.ts';
 import { memorySize } from '../../../../../definitions/data/values/memory-size.ts';
+import { WITHHELD_TEXT } from '../../../../../engine/core/secrets/masking.ts';
 import { MAX_RUNS } from '../../../../../engine/core/semantics/loops.ts';
 import {
   incidentTable,
@@ -21,7 +22,7 @@ import {
   type RowSearch,
 } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
-import { readSensitiveData, secretsCheck } from '../../../views/sensitive-data.ts';
+import { hasOldSecrets } from '../../../views/old-secrets.ts';
 import { tooWide } from '../camunda-route.ts';
 import { readInstanceState, type InstanceReading } from '../instance-reading.ts';
 
@@ -227,7 +228,7 @@ export function meets<Row extends object>(row: Row, criterion: Criterion<Row>): 
   return holds(Reflect.get(row, criterion.field) as Cell, criterion);
 }
 
-/** A list that the database searches by itself. Its text is shown without sensitive values. */
+/** A list that the database searches by itself. Its text is withheld if it may hold a secret of an earlier release. */
 function inDatabase<Row extends FoundInstance>(
   table: typeof instanceTable | typeof incidentTable,
   textField: keyof Row & string,
@@ -250,17 +251,11 @@ function inDatabase<Row extends FoundInstance>(
     count: (services, search, limit) => listingFor(search).count(services, search, limit),
     find: async (services, search, offset, limit) => {
       const rows = [];
-      const check = secretsCheck(services);
       for (const row of await listingFor(search).find(services, search, offset, limit)) {
-        const text = row[textField];
-        if (typeof text !== 'string') rows.push(row);
-        else
-          rows.push({
-            ...row,
-            [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId, null, check)).text(
-              text,
-            ),
-          });
+        const isHidden =
+          typeof row[textField] === 'string' &&
+          (await hasOldSecrets(services, { ...row, instanceId: row.rootId }));
+        rows.push(isHidden ? { ...row, [textField]: WITHHELD_TEXT } : row);
       }
       return rows;
     },

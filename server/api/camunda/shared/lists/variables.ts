@@ -51,7 +51,7 @@ export async function variablesOf(
         scopeId: idOfScope(instance, id),
         activityInstanceId: activityInstanceIdOf(instanceId, ownerOf(id)),
       };
-      const shown = reading.withoutCopies(own ?? {}, id);
+      const shown = own ?? {};
       return Object.entries(shown)
         .filter(([name]) => !name.endsWith(TYPE_TAG))
         .map(([name, value]) => ({

@@ -5,7 +5,6 @@ import { isInScope } from '../../../../../engine/ports/scope.ts';
 import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
 import type { Subscription } from '../../shared/active-elements.ts';
-import type { InstanceReading } from '../../shared/instance-reading.ts';
 import {
   exists,
   insideInstances,
@@ -27,14 +26,6 @@ interface FoundSubscription extends CaughtEvent {
   readonly instanceId: string | null;
 }
 
-/** Sensitive values are replaced before any filter sees a name, so that no guess of one is confirmed. */
-function subscriptionsOf({ active, redact }: InstanceReading): readonly Subscription[] {
-  return active().subscriptions.map((each) => ({
-    ...each,
-    eventName: each.eventName && redact(each.eventName),
-  }));
-}
-
 function isNamed({ eventType, eventName }: CaughtEvent, wanted: string): boolean {
   return eventName === (eventType === 'message' ? channelOfMessage(wanted) : wanted);
 }
@@ -45,7 +36,7 @@ function subscribedTo(type: Subscription['eventType']): Filter<FoundInstance> {
     return [
       {
         holdsIn: (reading) =>
-          subscriptionsOf(reading).some((each) => each.eventType === type && isNamed(each, wanted)),
+          reading.active().subscriptions.some((each) => each.eventType === type && isNamed(each, wanted)),
       },
     ];
   };
@@ -81,7 +72,7 @@ const executions = queryRoutes<FoundInstance>({
 const ofInstances = insideInstances<FoundInstance & CaughtEvent>(async (instance, reader) => {
   const reading = await reader.read(instance.id);
   if (reading === undefined) return [];
-  return subscriptionsOf(reading).map((each) => ({
+  return reading.active().subscriptions.map((each) => ({
     ...instance,
     ...each,
     id: `${instance.id}:${each.waitId}`,

@@ -97,7 +97,7 @@ export function insideById(...ids: readonly string[]): readonly Condition<'insta
 /** Conditions on the variables of the row's process. */
 export const byVariables: Filter<FoundInstance> = (fields, name) =>
   readConditions(fields, name).map((holds) => ({
-    holdsIn: ({ variables, withoutCopies }) => holds(withoutCopies(variables ?? {})),
+    holdsIn: ({ variables }) => holds(variables ?? {}),
   }));
 
 /** Camunda compares the names of tasks without regard to case. A filter whose name ends in `Like` takes a pattern. */

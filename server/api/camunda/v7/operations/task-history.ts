@@ -3,7 +3,7 @@ import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import { DEFAULT_PRIORITY } from '../../../../../definitions/model/user-task.ts';
 import type { FoundInstance } from '../../../../../engine/store/camunda/search.ts';
 import { listUserTasks, type UserTaskRow } from '../../../../../engine/store/queries/user-tasks.ts';
-import { withSafeName } from '../../../user-tasks/task-reading.ts';
+import { withSafeName } from '../../../user-tasks/titles.ts';
 import { activitiesOf, type FoundActivity } from '../../shared/lists/activity-history.ts';
 import { exists, insideInstances, type Reader } from '../../shared/lists/listing.ts';
 import { camundaDate } from '../engine-ids.ts';

@@ -1,6 +1,10 @@
 /** Changes of a user task: its settings, its candidates, and the variables that it sees. */
 import type { Context } from '../../../../../definitions/data/values/value.ts';
-import { USER_TASK_SETTINGS, type UserTaskFacts } from '../../../../../definitions/model/user-task.ts';
+import {
+  USER_TASK_SETTINGS,
+  type UserTaskFacts,
+  type UserTaskSetting,
+} from '../../../../../definitions/model/user-task.ts';
 import { requirePlace } from '../../../../../engine/deployments/scope-checks.ts';
 import type { UserTaskRow } from '../../../../../engine/store/queries/user-tasks.ts';
 import type { BodyReader, Method } from '../../../http/route.ts';
@@ -70,7 +74,7 @@ function change<Body>(
 
 /**
  * Updates a user task. As in Camunda, an omitted field is cleared, except the description, which lists do not show. A string that
- * comes back as it was shown is left unchanged, because it may contain a masked value.
+ * comes back as it was shown is left unchanged, because it may stand for a hidden text.
  */
 async function update(
   tasks: UserTasks,
@@ -81,7 +85,7 @@ async function update(
     settingOf(body, 'name', 'title'),
     settingOf(body, 'description', 'description'),
   ];
-  const isNewText = description !== null && description !== (await tasks.read(task)).description;
+  const isNewText = description !== null && description !== (await tasks.read(task)).ofReader.description;
   const settings = {
     ...(title !== task.name && { title }),
     ...(isNewText && { description }),
@@ -93,7 +97,7 @@ async function update(
   await tasks.update(task, { settings });
 }
 
-function settingOf<Setting extends keyof UserTaskFacts>(body: CamundaFields, name: string, setting: Setting) {
+function settingOf<Setting extends UserTaskSetting>(body: CamundaFields, name: string, setting: Setting) {
   const [text, { read, wanted }] = [body.anyText(name), USER_TASK_SETTINGS[setting]];
   const fact = text === null ? null : read(text, () => NaN);
   if (fact === undefined) throw body.refuse(name, `must be ${wanted}`);

@@ -1,6 +1,5 @@
 /** Applies the remedies for graphs and attributes that only BPMN can express. */
 import assert from 'node:assert/strict';
-import { declaredSensitiveNames } from '../../../../../definitions/package/sensitive-names.ts';
 import { call, start as startOn } from '../../../../support/packages.ts';
 import {
   A,
@@ -178,16 +177,16 @@ const unused = bpmn([declared('name="x"'), startOn('in'), USE, path('start', 'a'
 remedy('use it or remove', unused, ['"0"', '"x"', path('start', 'a'), SET], sends(receive, { n: 7 }));
 remedy('remove the declaration', unused, [declared('name="x"'), ''], sends(receive, { n: 0 }));
 remedy(
-  'put its result into one variable',
+  '<q:variable name="doctor" sensitive="false" />',
   bpmn([
-    declared('name="pin" sensitive="true"'),
+    declared('name="patient" sensitive="true"'),
     START,
-    '<scriptTask id="s" scriptFormat="feel"><script>=context put({}, key, pin + 1)</script></scriptTask>',
-    A,
-    path('start', 's', 'a'),
+    `<scriptTask id="s">${extended('<q:output variable="doctor"/>')}<script>=patient.doctor</script></scriptTask>`,
+    `<userTask id="u">${extended('<q:userTask assignee="=doctor"/>')}</userTask>`,
+    path('start', 's', 'u'),
   ]),
-  ['<script>', `${extended('<q:output variable="x"/>')}<script>`],
-  (p) => assert.ok(declaredSensitiveNames([p.process]).includes('x')),
+  ['</q:variables>', '<q:variable name="doctor" sensitive="false" />$&'],
+  (p) => assert.deepEqual([...p.process.secrets.derived], []),
 );
 
 // --- attributes without effect
@@ -244,7 +243,8 @@ remedy(
   'declare its variable sensitive',
   waiting({ head: declared('name="payload"'), source: 'dataClass="pii"' }),
   ['dataClass="pii"', '', 'name="payload"', '$& sensitive="true"'],
-  (p) => assert.ok(declaredSensitiveNames([p.process]).includes('payload')),
+  (p) => assert.ok(p.process.secrets.names.includes('payload')),
+  { accepted: 'SUTRA.LINT.ANSWER_HIDDEN' },
 );
 remedy(
   'give their channel a schema',

@@ -166,12 +166,6 @@ remedy(
   (_, { channels }) => assert.equal(channels.get('in').dedupKey.text, 'payload.id'),
 );
 remedy(
-  "Use the channel's task: timeout",
-  working('timeout: PT1H', 'effect: once'),
-  ['timeout: PT1H', '', 'once', 'once, timeout: PT1H'],
-  (_, { channels }) => assert.equal(channels.get('a').task.contract.terms.timeoutMs, 3_600_000),
-);
-remedy(
   'add it to `errors`',
   flow('{ try: [{ call: a }], on-error: { code: DECLINED, steps: [{ call: handle }] } }', {
     channels: ['{ name: a, transport: pull, task: { errors: [LATE] } }'],
@@ -263,4 +257,22 @@ remedy(
   }),
   { ...flow('{ start: in }, { call: a }'), 'flows/watch.yaml': null },
   calls(receive, 'a'),
+);
+
+const fallback = (more) =>
+  flow(`{ try: [{ call: a }], on-timeout: { after: PT1M, ${more} steps: [{ call: b }] } }`, {
+    channels: ['{ name: a, transport: pull }', '{ name: b, transport: pull }'],
+  });
+const declared = (name, effect) => [`name: ${name}, transport: pull`, `$&, task: { effect: ${effect} }`];
+remedy(
+  'add task: { effect: idempotent } to channel "a"',
+  fallback(''),
+  declared('a', 'idempotent'),
+  calls(start, 'a'),
+);
+remedy(
+  'add task: { effect: harmless } to channel "b"',
+  fallback('continue: true,'),
+  declared('b', 'harmless'),
+  calls(start, 'a'),
 );

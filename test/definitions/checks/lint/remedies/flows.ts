@@ -1,10 +1,8 @@
 /** Applies the remedies for the steps and variables of flows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { declaredSensitiveNames } from '../../../../../definitions/package/sensitive-names.ts';
 import { decodeBody } from '../../../../../engine/codec/codec.ts';
 import { instanceOf, lint, PACKAGE } from '../../../notations/flows/flow-package.ts';
-import { bpmn, path, START } from './bpmn-parts.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
 const caught = (steps, code) =>
@@ -144,15 +142,6 @@ remedy(
   'has a retry with attempts; remove it',
   {
     ...caught('{ call: a }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
-    channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
-  },
-  WITHOUT_HANDLER,
-  calls(start, 'a'),
-);
-remedy(
-  'remove the handler or give the call undo steps',
-  {
-    ...caught('{ call: a, retry: 3 }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
     channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
   },
   WITHOUT_HANDLER,
@@ -383,15 +372,23 @@ remedy(
   ['c.paid', '(if c.paid = null then 0 else c.paid)'],
   calls(receive, 'remind'),
 );
+
+// --- secrets
+
+const startWithCard = (instance) => start(instance, { card: '4242' });
+const withCard = (steps) => ({
+  'flows/p.yaml': `variables: { card: { sensitive: true } }\nsteps: [${steps}]`,
+});
+
 remedy(
-  'put its result into one variable',
-  bpmn([
-    '<extensionElements><q:variables><q:variable name="pin" sensitive="true"/></q:variables></extensionElements>',
-    START,
-    '<scriptTask id="s"><script>=context put({}, string(today()), pin)</script></scriptTask>',
-    '<userTask id="u"><extensionElements><q:userTask assignee="ann"/></extensionElements></userTask>',
-    path('start', 's', 'u'),
-  ]),
-  [/=(context put.*pin\))/, '={x: $1}'],
-  (p) => assert.deepEqual(declaredSensitiveNames([p.process]), ['pin', 'x']),
+  'declare paid: { shows: [owner] } under variables',
+  withCard('{ call: a, input: { card: =card }, output: paid }, { user-task: Check, assignee: =paid.owner }'),
+  ['variables: {', '$& paid: { shows: [owner] },'],
+  calls(startWithCard, 'a'),
+);
+remedy(
+  'list what it needs under input',
+  withCard('{ call: a, input: { card: =card } }, { call: b }'),
+  ['call: b', '$&, input: none'],
+  calls(startWithCard, 'a'),
 );

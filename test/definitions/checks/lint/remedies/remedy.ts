@@ -6,7 +6,7 @@ import { isProof } from '../../../../../definitions/model/intended.ts';
 import { findingCodes } from '../../../../../definitions/package/report/finding-codes.ts';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
 import { inbound, Instance } from '../../../../engine/core/instance.ts';
-import { callsOf, filesOf, modelOf } from '../../../notations/flows/flow-package.ts';
+import { callsOf, filesOf, harmlessFilesOf, modelOf } from '../../../notations/flows/flow-package.ts';
 
 export const remediedCodes = new Set();
 
@@ -35,7 +35,7 @@ export function remedy(advice, files, edit, isRight, { afterwards, accepted, ...
   const change = Array.isArray(edit) ? edit[1] || `no ${edit[0]}` : Object.keys({ ...edit, ...afterwards });
   test(`after "${advice}" with ${change}, the finding is gone and the process is right`, async () => {
     await prepareXsd(filesOf(files));
-    const findings = lintFiles(filesOf(files), options);
+    const findings = lintFiles(harmlessFilesOf(files), options);
     const finding = findings.find(({ code, message }) =>
       `${message}\n${findingCodes[code].remedy}`.includes(advice),
     );
@@ -43,7 +43,7 @@ export function remedy(advice, files, edit, isRight, { afterwards, accepted, ...
       remediedCodes.add(finding.code);
     assert.ok(finding, findings.map(({ message }) => message).join('\n'));
     const mended = mend(files, edit);
-    const left = lintFiles(filesOf(mended), { ...options, ...afterwards });
+    const left = lintFiles(harmlessFilesOf(mended), { ...options, ...afterwards });
     assert.deepEqual(
       left.filter(({ code }) => code !== accepted).map(({ message }) => message),
       [],

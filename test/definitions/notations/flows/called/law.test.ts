@@ -126,7 +126,7 @@ function storyOf(run, seed) {
   const sent = () =>
     run
       .ofKind('send')
-      .map(({ elementId, body, isUndoable }) => `${elementId}(${body.of})${isUndoable ? '!' : ''}`)
+      .map(({ elementId, body, isGuarded }) => `${elementId}(${body.of})${isGuarded ? '!' : ''}`)
       .sort()
       .join(' ');
   run.start();

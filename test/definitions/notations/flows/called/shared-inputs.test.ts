@@ -131,12 +131,9 @@ test('a view names a repeated input only if its copies exceed the limit of an in
     const { scopes } = part;
     const more = Array.from({ length: count }, (_, n) => ({ ...scopes.at(-1), id: 100 + n }));
     const snapshot = { ...first.snapshot, parts: [{ ...part, scopes: [...scopes, ...more] }] };
-    const last = snapshotView(
-      snapshot,
-      (...ids) => calls.get(...ids),
-      'masked',
-      inputsToOmit(snapshot),
-    ).scopes.at(-1);
+    const last = snapshotView(snapshot, (...ids) => calls.get(...ids), {
+      omitted: inputsToOmit(snapshot),
+    }).scopes.at(-1);
     return [Object.keys(last.variables), last.repeatedVariables];
   };
   assert.deepEqual(lastOf(100), [['order'], undefined]);

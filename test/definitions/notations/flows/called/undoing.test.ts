@@ -122,7 +122,7 @@ describe('steps in the caller, and the same steps two flows deep, are undone ali
       );
       assert.deepEqual([inline.undone(), split.undone()], [expected, expected]);
       const callsOf = ({ sends }) =>
-        sends.map(({ elementId, isUndoable }) => `${elementId} ${isUndoable}`).sort();
+        sends.map(({ elementId, isGuarded }) => `${elementId} ${isGuarded}`).sort();
       assert.deepEqual(callsOf(split), callsOf(inline));
     });
 });

@@ -228,6 +228,7 @@ export class EngineRun {
       .filter(({ state }) => state === 'awaited')
       .map((call) => ({ label: `late ${this.#calls.get(call.idempotencyKey)}`, stimulusOf: report(call) }));
     const open = waits
+      .filter(({ kind }) => kind !== 'hold')
       .toSorted((one, other) => one.id - other.id)
       .map((wait) => {
         const { kind, elementId, tokenId, channel } = wait;

@@ -15,16 +15,7 @@ export class Paths {
 
   /** Makes one path of the handlers that a flow has left. An `end` among them ends only those. */
   adopt(paths) {
-    const joined = this.join(paths);
-    const path = this.start(
-      (function* () {
-        try {
-          yield* joined;
-        } catch (jump) {
-          if (jump.kind !== 'end') throw jump;
-        }
-      })(),
-    );
+    const path = this.start(until('end', this.join(paths)));
     path.isReady = path.steps.next().value;
     return path;
   }
@@ -70,6 +61,17 @@ export class Paths {
   }
 }
 
+/** Runs the steps, which a jump of this kind may leave. Returns whether one has. */
+export function* until(kind, steps) {
+  try {
+    yield* steps;
+    return false;
+  } catch (jump) {
+    if (jump.kind !== kind) throw jump;
+    return true;
+  }
+}
+
 /** Leaves the steps that run, as an exception does: `error`, `escalation`, `end`, `break` or `next`. */
 export class Jump extends Error {
   constructor(kind, code = null) {
@@ -81,4 +83,9 @@ export class Jump extends Error {
     this.kind = kind;
     this.code = code;
   }
+}
+
+/** Returns the fork at which two places part, if they are on different branches of it. */
+export function forkBetween(one, other) {
+  return one.find(([fork, branch]) => other.some(([its, own]) => its === fork && own !== branch))?.[0];
 }

@@ -4,15 +4,10 @@
  * The outside sees what the flow waits for (`open`), what it has sent, and how it has ended. Where the rules leave an order
  * open, as between two branches that can both move, `pick` chooses.
  */
-import { NO_TAIL, tailAt, takeLateReport } from './late-calls.ts';
-import { Jump, now, Paths } from './paths.ts';
-import { Scope } from './scope.ts';
-import { allIn, branchesOf, callLabel, evaluate, isAny, listsOf, scopesOf, undoOf } from './steps.ts';
-
-/** Returns the fork at which two places part, if they are on different branches of it. */
-function forkBetween(one, other) {
-  return one.find(([fork, branch]) => other.some(([its, own]) => its === fork && own !== branch))?.[0];
-}
+import { Holds, NO_TAIL, tailAt, takeLateReport } from './late-calls.ts';
+import { forkBetween, Jump, now, Paths, until } from './paths.ts';
+import { Accesses, Scope } from './scope.ts';
+import { branchesOf, callLabel, canBeUndone, evaluate, handlerOf, isAny, scopesOf, undoOf } from './steps.ts';
 
 export class Program {
   end = null;
@@ -27,9 +22,8 @@ export class Program {
   #sent = [];
   #undoable = [];
   #finishedCount = 0;
-  /** The calls of the called flows that were interrupted. */
-  #interrupted = [];
-  #accesses = [];
+  #holds = new Holds();
+  #accesses;
   #turn = 0;
   #pick;
   #world;
@@ -41,6 +35,7 @@ export class Program {
     this.#world = world;
     this.#scopes = scopesOf(flow);
     this.#variables = flow.variables ?? {};
+    this.#accesses = new Accesses(this.#variables, this.races);
     this.#paths.start(this.#main(flow));
   }
 
@@ -68,27 +63,21 @@ export class Program {
   *#main(flow) {
     const scope = new Scope(null, this.#scopes.get(flow));
     for (const name of Object.keys(this.#variables)) scope.set(name, null);
-    const at = { scope, items: [], forks: [], blocks: [], handling: [], tries: [], ids: [], flows: [] };
-    try {
-      yield* this.#block(flow, at, (inside) => this.#steps(flow.steps, inside));
-    } catch (jump) {
-      if (!(jump instanceof Jump)) throw jump;
-      // Rule 3: `end` ends the flow, wherever it stands.
-      if (jump.kind !== 'end') throw jump;
-    }
-    // Rule 6: a late success that no `compensate` has covered is undone before the end.
-    const flows = this.#interrupted.map((call) => this.#paths.start(this.#undoInFlow(call)));
-    yield* this.#undo(this.#undoable.filter(({ report }) => report !== undefined));
-    yield* this.#paths.join(flows);
+    const around = { items: [], forks: [], blocks: [], handling: [], tries: [], ids: [], flows: [] };
+    const at = { ...around, scope, parts: [this.#holds.root] };
+    // Rule 3: `end` ends the flow, wherever it stands.
+    const steps = this.#block(flow, at, (inside) => this.#steps(flow.steps, inside));
+    yield* until('end', steps);
+    yield this.#isFree(at);
     this.end = 'ended';
   }
 
   *#steps(steps, at) {
     for (const [index, step] of steps.entries()) {
-      yield now;
       const [verb] = Object.keys(step);
+      yield verb === 'call' || verb === 'send' ? this.#isFree(at) : now;
       this.reached.add(step.id);
-      const inside = { ...at, ids: [...at.ids, step.id], ...tailAt(step, steps[index + 1], at) };
+      const inside = { ...at, ids: [...at.ids, step.id], ...tailAt(steps, index, at) };
       const hasFinished = yield* this.#verbs[verb](step, inside) ?? [];
       if (undoOf(step) !== null && hasFinished !== false) this.#remember(step, inside);
     }
@@ -99,7 +88,7 @@ export class Program {
   *#block(step, at, body, isDone) {
     const block = { step, paths: [], isRunning: true };
     // In a handler, a block that has nothing to undo does not hide the handler's steps from `compensate: all`.
-    const isPassedOn = at.handling.length > 0 && step['for-each'] === undefined && !this.#canBeUndone(step);
+    const isPassedOn = at.handling.length > 0 && step['for-each'] === undefined && !canBeUndone(step);
     const inside = isPassedOn
       ? { ...at, beside: block.paths }
       : { ...at, beside: block.paths, blocks: [...at.blocks, block], handling: [] };
@@ -112,11 +101,6 @@ export class Program {
     } finally {
       block.isRunning = false;
     }
-  }
-
-  #canBeUndone(step) {
-    const inside = step.try === undefined ? listsOf(step).flat() : step.try;
-    return [step, ...allIn(inside)].some((each) => undoOf(each) !== null);
   }
 
   #verbs = {
@@ -141,7 +125,7 @@ export class Program {
     wait: (step, at) => this.#wait(step, at),
     'user-task': (step, at) => this.#userTask(step, at),
     choose: (step, at) => {
-      const chosen = step.choose.find(({ when }) => when === undefined || this.#holds(when, at));
+      const chosen = step.choose.find(({ when }) => when === undefined || this.#isTrue(when, at));
       return this.#steps(chosen?.steps ?? chosen?.else ?? [], at);
     },
     parallel: (step, at) =>
@@ -170,7 +154,7 @@ export class Program {
 
   #value(text, at) {
     return this.#computed(text, (name) => {
-      this.#access(at, name, 'read');
+      this.#accesses.add(at, name, 'read');
       return at.scope.get(name);
     });
   }
@@ -186,7 +170,7 @@ export class Program {
   }
 
   /** A condition that gives null fails the instance, and no handler catches that. */
-  #holds(condition, at) {
+  #isTrue(condition, at) {
     const value = this.#value(condition, at);
     return value === null ? this.#fail() : value === true;
   }
@@ -202,25 +186,13 @@ export class Program {
 
   #write(at, name, value, kind = 'write') {
     at.scope.set(name, value);
-    this.#access(at, name, kind);
+    this.#accesses.add(at, name, kind);
   }
 
   /** Rule 4: a step without `output` writes nothing. */
   #output(step, at, value) {
     if (step.output !== undefined) this.#write(at, step.output, value);
     if (step.merge) for (const [name, property] of Object.entries(value)) at.scope.set(name, property);
-  }
-
-  /** Rule 2: paths that run at once may both read a variable, or both update it. The branches of `any` may do anything. */
-  #access({ scope, forks, isUndoing }, name, kind) {
-    const holder = scope.holderOf(name);
-    if (holder === undefined || isUndoing || this.#variables[name]?.shared) return;
-    for (const other of this.#accesses) {
-      if (other.holder !== holder || other.name !== name || (kind === other.kind && kind !== 'write'))
-        continue;
-      if (forkBetween(forks, other.forks)?.canRace) this.races.add(name);
-    }
-    this.#accesses.push({ holder, name, kind, forks });
   }
 
   // --- the outside ---------------------------------------------------------------------------------
@@ -259,25 +231,39 @@ export class Program {
     return sentIn < this.#turn && this.#world.isTaken(label);
   }
 
+  /** Rule 6: a call or send waits while a part of the flow around it is held. */
+  #isFree({ parts }) {
+    return () => this.#holds.callsOf(parts).length === 0;
+  }
+
   *#call(step, at) {
     const label = callLabel(step.id, this.#inputOf(step, at));
     const timers = step.timeout === undefined ? [] : [this.#label('timer', step.id, at)];
     const sentIn = this.#turn;
+    const tail = undoOf(step) === null ? at.tail : undefined;
+    // Undo steps that cover other steps too cannot follow the call's own timeout, so it waits for its outcome.
+    const outlastsTimeout = () => tail?.isAlone === false && this.#isUnderWay(label, sentIn);
     let first;
     try {
-      first = yield* this.#first(label, ...timers);
+      do {
+        first = undefined;
+        first = yield* this.#first(label, ...timers);
+      } while (first.index === 1 && outlastsTimeout());
     } finally {
       const isLate = first?.index !== 0 && this.#isUnderWay(label, sentIn);
-      const isAlone = first === undefined && at.beside.every(({ isOver }) => isOver);
-      if (isLate && undoOf(step) !== null) this.#awaitReport(step, at, { step, label, callers: [] });
-      else if (isLate && isAlone && at.tail)
-        at.tail.block.lastCall = { step, label, ...at.tail, scope: at.scope };
+      if (isLate && undoOf(step) !== null)
+        this.#awaitUndo(step, at, this.#interrupt(label, at, { step, callers: [] }));
+      else if (isLate && tail) {
+        const call = this.#interrupt(label, at, { step, callers: tail.callers, scope: at.scope });
+        if (first !== undefined) this.#awaitUndo(tail.step, tail.at, call);
+        else if (at.beside.every(({ isOver }) => isOver)) tail.block.lastCall = call;
+      }
     }
     if (first.index === 1) this.#throw('SUTRA.CALL.TIMEOUT', at);
     for (const [name, value] of Object.entries(first.answer.variables ?? {})) at.scope.set(name, value);
     if (first.answer.error !== undefined) this.#throw(first.answer.error, at);
     this.#output(step, at, first.answer.result);
-    const thrown = step.throws?.find(({ when }) => this.#holds(when, at));
+    const thrown = step.throws?.find(({ when }) => this.#isTrue(when, at));
     if (thrown !== undefined) this.#throw(thrown.code, at);
   }
 
@@ -285,16 +271,14 @@ export class Program {
   *#flow(step, at) {
     const input = this.#inputOf(step, at);
     const label = callLabel('inner', input);
+    yield this.#isFree(at);
     const sentIn = this.#turn;
     let answer;
     try {
       ({ answer } = yield* this.#first(label));
     } finally {
-      if (step.flow === 'saga' && answer === undefined && this.#isUnderWay(label, sentIn)) {
-        const call = { input };
-        this.#interrupted.push(call);
-        this.#expect(`late ${label}`, (report) => (call.report = report));
-      }
+      if (step.flow === 'saga' && answer === undefined && this.#isUnderWay(label, sentIn))
+        this.#paths.start(this.#undoInFlow(this.#interrupt(label, at, {}), input));
     }
     if (answer.error !== undefined) this.#throw(answer.error, at);
     for (const name of Object.keys(step.output ?? {})) this.#write(at, name, answer.result);
@@ -307,7 +291,7 @@ export class Program {
       scope.set(name, step.input?.[name] === undefined ? null : this.#value(step.input[name], at));
     const flow = { isRunning: true };
     const blocks = undoOf(step) === null ? at.blocks : [...at.blocks, flow];
-    const outer = undoOf(step) === null ? at.tail : { block: flow, callers: [] };
+    const outer = undoOf(step) === null ? at.tail : { step, at, block: flow, callers: [], isAlone: true };
     const tail = outer && { ...outer, callers: [{ step, at }, ...outer.callers] };
     const inside = {
       ...at,
@@ -368,13 +352,12 @@ export class Program {
 
   /** Runs the steps of a loop once. Returns true if `break` has left the loop. */
   *#run(step, at) {
-    try {
-      yield* this.#block(step, at, (inside) => this.#steps(step.steps, inside));
-    } catch (jump) {
-      if (jump.kind !== 'break' && jump.kind !== 'next') throw jump;
-      return jump.kind === 'break';
-    }
-    return false;
+    const body = (part) =>
+      until(
+        'next',
+        this.#block(step, { ...at, parts: [...at.parts, part] }, (inside) => this.#steps(step.steps, inside)),
+      );
+    return yield* until('break', this.#holds.within(at.parts.at(-1), body));
   }
 
   *#forEach(step, at) {
@@ -393,7 +376,7 @@ export class Program {
       const isBroken = yield* this.#run(step, inside);
       if (isLeft) return;
       finished[index] = scope;
-      isLeft = isBroken || (step.until !== undefined && this.#holds(step.until, inside));
+      isLeft = isBroken || (step.until !== undefined && this.#isTrue(step.until, inside));
       if (!isLeft) startNext();
     }.bind(this);
     const startNext = () => paths.length < items.length && paths.push(this.#paths.start(run(paths.length)));
@@ -417,19 +400,19 @@ export class Program {
   *#repeat(step, outer) {
     const { while: before, until: after, 'at-most': atMost } = step.repeat;
     const loop = { isRunning: true };
-    const isPassedOn = outer.handling.length > 0 && !this.#canBeUndone(step);
+    const isPassedOn = outer.handling.length > 0 && !canBeUndone(step);
     const at = isPassedOn ? outer : { ...outer, blocks: [...outer.blocks, loop] };
     try {
       for (let count = 0; count < atMost; count += 1) {
-        if (before !== undefined && !this.#holds(before, at)) return;
+        if (before !== undefined && !this.#isTrue(before, at)) return;
         if (yield* this.#run(step, at)) return;
-        if (after !== undefined && this.#holds(after, at)) return;
+        if (after !== undefined && this.#isTrue(after, at)) return;
       }
     } finally {
       loop.isRunning = false;
     }
     // Rule 3: a `repeat` that reaches `at-most` before its `until` holds throws an error.
-    if (after !== undefined || (before !== undefined && this.#holds(before, at)))
+    if (after !== undefined || (before !== undefined && this.#isTrue(before, at)))
       this.#throw('SUTRA.REPEAT.AT_MOST', at);
   }
 
@@ -462,7 +445,7 @@ export class Program {
     };
     const runBeside = (handler) => at.beside.push(this.#paths.start(handle(handler)));
     const inside = { ...at, tries: [...at.tries, { step, runBeside }], onBlock: (own) => (block = own) };
-    const tailOf = () => (undoOf(step) === null ? at.tail : { block, callers: [] });
+    const tailOf = () => (undoOf(step) === null ? at.tail : { step, at, block, callers: [], isAlone: true });
     const body = this.#paths.start(
       this.#block(step, inside, (own) =>
         this.#steps(step.try, { ...own, tail: tailOf(), endTail: undefined }),
@@ -499,7 +482,7 @@ export class Program {
 
   /** A finished `try` or flow with its own undo steps runs those instead of the ones inside it, except for interrupted calls. */
   #forgetInside(block) {
-    this.#undoable = this.#undoable.filter(({ at: { blocks }, report }) => report || !blocks.includes(block));
+    this.#undoable = this.#undoable.filter(({ at: { blocks }, call }) => call || !blocks.includes(block));
   }
 
   /** Rule 5: undo steps see the variables as they are now, except those that are unset or that undo steps write. */
@@ -512,24 +495,43 @@ export class Program {
     return record;
   }
 
-  /** Rule 6: an interrupted call may still succeed. Only its undo steps see the result. */
-  #awaitReport(step, at, call) {
-    const record = Object.assign(this.#remember(step, at), { report: 'awaited' });
-    this.#expect(`late ${call.label}`, (report) => takeLateReport(record, call, report));
+  /** Rule 6: an interrupted call holds its flow until it has failed, or has succeeded and is undone. */
+  #interrupt(label, at, details) {
+    const call = this.#holds.add(details, at);
+    this.#expect(`late ${label}`, (report) => {
+      call.result = report.result;
+      call.hasSucceeded = takeLateReport(call, report);
+      if (!call.hasSucceeded) call.settle();
+    });
+    return call;
+  }
+
+  /** Rule 6: a late success is undone at once, unless a `compensate` step waits for it. Only its undo steps see the result. */
+  #awaitUndo(step, at, call) {
+    const record = Object.assign(this.#remember(step, at), { call });
+    call.record = record;
+    const undo = function* () {
+      yield () => call.hasSucceeded === true && this.#undoable.includes(record);
+      this.#undoable = this.#undoable.filter((other) => other !== record);
+      yield* until('end', this.#undo([record]));
+      call.settle();
+    };
+    this.#paths.start(undo.call(this));
   }
 
   /** Rule 6: a `try` or a flow would have finished with its interrupted last call, so its undo steps take that call's place. */
   #awaitLastCall(step, at, block) {
     if (block.lastCall === undefined || this.#undoable.some((record) => record.at.blocks.includes(block)))
       return;
-    this.#awaitReport(step, at, block.lastCall);
+    this.#awaitUndo(step, at, block.lastCall);
   }
 
   /** Rule 6 holds in a called flow too. No `compensate` of the caller covers its call. */
-  *#undoInFlow(call) {
-    yield () => call.report !== undefined;
-    const { result, error } = call.report;
-    if (error === undefined) yield* this.#first(callLabel('sureBack', { at: call.input.at, given: result }));
+  *#undoInFlow(call, input) {
+    yield () => call.hasSucceeded === true;
+    call.isUndoing = true;
+    yield* this.#first(callLabel('sureBack', { at: input.at, given: call.result }));
+    call.settle();
   }
 
   *#compensate(step, at) {
@@ -553,29 +555,30 @@ export class Program {
 
   /** Waits for the reports, and undoes one step after another, last finished first. Steps that ran at once have no order. */
   *#undo(records, from, id) {
-    yield () => records.every(({ report }) => report !== 'awaited');
-    for (const failed of records.filter(({ report }) => report === 'failed'))
+    yield () => records.every(({ call }) => call === undefined || call.hasSucceeded !== undefined);
+    for (const failed of records.filter(({ call }) => call?.hasSucceeded === false))
       records.splice(records.indexOf(failed), 1);
     while (records.length > 0) {
+      // The steps before a late success are undone after it.
+      if (from) yield () => !this.#holds.callsOf(from.parts).some(({ isUndoing }) => isUndoing);
       const isLast = ({ at }, index) =>
         from === undefined ||
         records.slice(index + 1).every((later) => forkBetween(at.forks, later.at.forks));
       const candidates = records.filter(isLast).reverse();
       this.#paths.hadChoice ||= candidates.length > 1;
       const [record] = records.splice(records.indexOf(this.#pick(candidates)), 1);
+      if (record.call) record.call.isUndoing = true;
       this.effective.add(id).add(`${record.step.id}-compensation`);
       const at = { ...record.at, ...NO_TAIL, tries: from?.tries ?? [], isUndoing: true };
       try {
-        yield* this.#block({}, at, (inside) => this.#steps(undoOf(record.step), inside));
+        yield* this.#holds.within(from?.parts.at(-1) ?? this.#holds.root, (part) =>
+          this.#block({}, { ...at, parts: [part] }, (inside) => this.#steps(undoOf(record.step), inside)),
+        );
       } catch (jump) {
         // If a caller undoes the step, its own flow has ended already.
         if (jump.kind !== 'end' || at.flows.at(-1) === from?.flows.at(-1)) throw jump;
       }
+      record.call?.settle();
     }
   }
-}
-
-/** A handler for the very code comes before one for any code. */
-function handlerOf(handlers = [], code) {
-  return handlers.find((each) => each.code === code) ?? handlers.find((each) => each.code === undefined);
 }

@@ -106,3 +106,13 @@ export function callLabel(id, request) {
   const entries = Object.entries(request).filter(([name, value]) => value !== null && name !== 'loopCounter');
   return `call ${id} ${JSON.stringify(Object.fromEntries(entries.sort(([one], [other]) => one.localeCompare(other))))}`;
 }
+
+/** A handler for the very code comes before one for any code. */
+export function handlerOf(handlers = [], code) {
+  return handlers.find((each) => each.code === code) ?? handlers.find((each) => each.code === undefined);
+}
+
+export function canBeUndone(step) {
+  const inside = step.try === undefined ? listsOf(step).flat() : step.try;
+  return [step, ...allIn(inside)].some((each) => undoOf(each) !== null);
+}

@@ -132,8 +132,7 @@ for (const target of anyDatabase()) {
       });
       const key = await api.start('strict');
       assert.equal(
-        (await fail((await api.jobs('pay'))[0], { why: 'declined', pin: '90210417', copy: '90210417' }, 0))
-          .status,
+        (await fail((await api.jobs('pay'))[0], { why: 'declined', pin: '90210417' }, 0)).status,
         204,
       );
       assert.deepEqual((await api.variablesOf(key)).inner, { why: 'declined' });

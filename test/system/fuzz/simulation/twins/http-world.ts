@@ -1,6 +1,5 @@
 /** A world whose calls go to an HTTP API. It shows deliveries as tasks, and turns a worker's report into the response that means the same. */
 import { eventually } from '../../../../support/eventually.ts';
-import { demand } from '../../fuzz-failure.ts';
 import type { Plan } from '../plan.ts';
 import { quoteInError } from '../secrets.ts';
 import type { Attempt, Report, View } from '../world.ts';
@@ -9,7 +8,7 @@ import type { HeldRequest } from './held-requests.ts';
 import { TenantWorld } from './tenant-world.ts';
 import { PATIENCE_MS, type Tenant } from './tenant.ts';
 
-const READ_ROW = `SELECT concat_ws(' ', state, visible_at, judged_attempt) AS state, (deadline > now()) IS NOT FALSE AS "isAwaited" FROM outbox WHERE id = $1`;
+const READ_ROW = `SELECT concat_ws(' ', state, visible_at, judged_attempt) AS state FROM outbox WHERE id = $1`;
 
 export class HttpWorld extends TenantWorld {
   readonly #fetched = new Set<HeldRequest>();
@@ -38,12 +37,6 @@ export class HttpWorld extends TenantWorld {
       stage.endedCount > endedCount && (before === undefined || (await read())?.state !== before.state);
     await eventually(isStored, `the relay stores the response of ${attempt.channel}`, PATIENCE_MS);
     await stage.rest();
-    if (report.needsPerson && before?.isAwaited)
-      demand(
-        (await read())?.state.startsWith('poisoned'),
-        'rule 9: refusal in doubt',
-        `no person decides about ${attempt.channel}`,
-      );
     return before !== undefined;
   }
 

@@ -1,6 +1,7 @@
 /** The plans of stories that are played twice. */
 import type { Random } from '../../random.ts';
-import { hasReplies, portableRetry, widePlan, type Plan, type PlanStep } from '../plan.ts';
+import { hasReplies, portableRetry, type Plan, type PlanStep } from '../plan.ts';
+import { widePlan } from '../random-plans.ts';
 
 /** Half of the stories go by HTTP and to a worker. The others run with a neighbour and alone, some of them by HTTP. */
 export function twinPlan(random: Random): Plan {
@@ -28,11 +29,11 @@ function portableCall(
   isOnlyByHttp: boolean,
 ): PlanStep {
   const retry = portableRetry(step.attempts ?? random.between(2, 3));
-  const isOnce = random.chance(0.25);
+  const effect = random.pick(['once', 'idempotent', 'idempotent', 'harmless']);
   return {
     ...step,
-    options: { retry, ...(isOnce && { effect: 'once' }) },
-    ...(isOnlyByHttp && !isOnce && random.chance(0.5) && { hasShortKeys: true }),
+    options: { retry, effect },
+    ...(isOnlyByHttp && effect === 'idempotent' && random.chance(0.5) && { hasShortKeys: true }),
     ...(random.chance(0.5) && { isConnector: true }),
     ...(random.chance(0.25) && { hasCircuit: true }),
     ...(random.chance(0.4) && { hasLimit: true }),

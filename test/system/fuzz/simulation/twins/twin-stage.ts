@@ -11,7 +11,7 @@ import { Random } from '../../random.ts';
 import type { Plan } from '../plan.ts';
 import type { Stage } from '../simulate.ts';
 import { GRACE_MS } from '../task-accounts.ts';
-import { compilePlan } from '../write-package.ts';
+import { isDeployable } from '../write-package.ts';
 import { HeldRequests } from './held-requests.ts';
 import { HttpWorld } from './http-world.ts';
 import { Neighbour, NOBODY } from './neighbour.ts';
@@ -109,7 +109,7 @@ export class TwinStage implements Stage {
   }
 
   worldsFor(plan: Plan): (() => TenantWorld) | null {
-    if (compilePlan(plan) === null) return null;
+    if (!isDeployable(plan)) return null;
     const tenantOf = (name: string) => new Tenant(this, `${name}${this.#count}x`, `story${this.#count}x`);
     const first = (World) => {
       this.#count += 1;

@@ -1,4 +1,5 @@
 /** Few random stories fit into a short run. These fixed ones have each event of a twin where it matters. */
+import { OUTCOME_UNKNOWN } from '../outcomes/guards.ts';
 import { portableRetry } from '../plan.ts';
 import type { Script } from '../simulate.ts';
 import { inTime, saga, step, undoable } from '../tours.ts';
@@ -13,6 +14,8 @@ const twin = (kind: string, notation: string, steps, events: string, more = {}):
 const byHttp = (notation: string, steps, events: string) =>
   twin('transport', notation, steps, events, { isPortable: true });
 const ONCE = { attempts: 3, options: { retry: portableRetry(3), effect: 'once' } };
+const fallback = (id: string, primary, otherId: string, more) =>
+  step(id, [[primary], [portable(otherId)]], more);
 const refunded = { undoes: true, passesResult: true };
 
 export const TWIN_TOURS = {
@@ -109,10 +112,26 @@ export const TWIN_TOURS = {
     ],
     'fail call1; doubt call2; pass 25; crash; record call2; retry call1; record call3; record call5',
   ),
-  'a person repeats a call that has timed out in doubt': byHttp(
+  'a call that has timed out in doubt is repeated under its key, and a running one may finish': byHttp(
     'flow',
     [portable('call1', { hasTimeout: true }), portable('call2', { hasTimeout: true })],
-    'doubt call1; fire; redo call1; work; fire; repair',
+    'doubt call1; fire; retry call1; work; pass 200; complete call2',
+  ),
+  'a fallback runs after a refusal, and after a doubt only if its handler names that': byHttp(
+    'flow',
+    [
+      parallel(
+        [fallback('guard1', portable('call1', { attempts: 2 }, 2), 'call2', { event: 'error' })],
+        [fallback('guard3', portable('call3', { attempts: 2 }, 2), 'call4', { event: 'error' })],
+        [fallback('guard5', portable('call5', ONCE), 'call6', { event: 'error', code: OUTCOME_UNKNOWN })],
+      ),
+    ],
+    'give-up call1; doubt call3; hang-up call5; pass 25; give-up call3; record call3',
+  ),
+  'a deadline holds its fallback until the interrupted call is settled': byHttp(
+    'bpmn',
+    [step('each1', [[fallback('guard2', portable('call1'), 'call2', { event: 'timer' })]], { runs: 3 })],
+    'pass 330; fail call1; complete call1; doubt call1; resolve call1; force call2',
   ),
   'the probes of a circuit spend no attempt': byHttp(
     'bpmn',
