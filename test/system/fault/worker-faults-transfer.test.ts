@@ -18,7 +18,7 @@ const SDKS = WORKER_KINDS.filter(({ name, isSdk }) => isSdk && (isFullRun || nam
 
 for (const target of postgresqlOnly()) {
   describe(`a task whose transfer breaks, on ${target.name}`, () => {
-    let store, engine, other, unhurried;
+    let store, engine, other;
     before(async () => {
       store = await target.createInProcess();
       const env = {
@@ -27,9 +27,8 @@ for (const target of postgresqlOnly()) {
       };
       engine = await TestEngine.start({ database: await store.open(), env });
       other = await TestEngine.start({ database: await store.open(), env });
-      unhurried = await TestEngine.start({ database: await store.open() });
     });
-    after(() => Promise.all([engine.stop(), other.stop(), unhurried.stop()]).then(() => store.drop()));
+    after(() => Promise.all([engine.stop(), other.stop()]).then(() => store.drop()));
 
     const incidentOf = async (id) =>
       (await engine.get('/sutra/incidents')).body.incidents.find((each) => JSON.stringify(each).includes(id));
@@ -120,7 +119,10 @@ for (const target of postgresqlOnly()) {
       );
     });
 
-    it('keeps its place once, then waits, and uses no attempt', async () => {
+    it('keeps its place once, then waits, and uses no attempt', async (t) => {
+      // Any replica may settle an expired lock, so one with the default ceiling would slow down the other tests by a minute.
+      const unhurried = await TestEngine.start({ database: await store.open() });
+      t.after(() => unhurried.stop());
       const { channel, ids } = await jobs({}, {});
       let task;
       for (let count = 0; count < 2; count += 1) {
