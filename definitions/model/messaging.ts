@@ -26,6 +26,11 @@ export interface SourceDefinition {
   readonly dedupKey: CompiledExpression | null;
   readonly ack: 'on-persist' | 'on-complete' | null;
   readonly dataClass: string | null;
+  /**
+   * With true, the wait takes a stream: every message that came while it was closed. With false, it takes none of those. If this
+   * is absent, it takes one message that came before the instance first waited for that channel and key.
+   */
+  readonly queue?: boolean;
   readonly rules?: MessageRules;
   readonly place: Place;
 }

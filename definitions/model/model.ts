@@ -384,8 +384,11 @@ export interface SubProcess extends ActivityBase {
     | { readonly kind: 'embedded' }
     /** BPMN 2.0.2 §10.7.1, transaction: a cancel end event undoes it as a whole. */
     | { readonly kind: 'transaction' }
-    /** `triggeredByEvent`: no flow leads here; its start event says when it runs. */
-    | { readonly kind: 'event'; readonly startEventId: string }
+    /**
+     * `triggeredByEvent`: no flow leads here; its start event says when it runs. While an exclusive one runs, the scope around it
+     * takes no other message or timer.
+     */
+    | { readonly kind: 'event'; readonly startEventId: string; readonly isExclusive?: true }
     | AdHocVariant;
   /** This is empty for the variants `event` and `adHoc`. */
   readonly start: ScopeStart;
