@@ -31,6 +31,11 @@ export const WORDS: Readonly<Record<string, ElementWords>> = {
       channel: { label: 'Channel', offers: 'incoming' },
       name: { label: 'Variable', hint: 'It gets the message. Default: payload.' },
       dedupKey: { label: 'Idempotency key', sees: 'after', isRare: true },
+      queue: {
+        label: 'Queue',
+        hint: 'Whether it takes the messages that came while it was closed.',
+        isRare: true,
+      },
     },
   },
   alias: {
@@ -130,6 +135,7 @@ export const WORDS: Readonly<Record<string, ElementWords>> = {
     attributes: { code: { label: 'Variable for the code' }, message: { label: 'Variable for the message' } },
   },
   throw: { label: 'Error from the result', attributes: { when: { label: 'When', sees: 'after' } } },
+  exclusive: { label: 'One at a time', switch: 'Hold other messages and timers while it runs' },
   noInput: { label: 'No input', switch: 'Send no variables' },
   noOutput: { label: 'No output', switch: 'Drop the result' },
   local: { label: 'Local result', switch: 'Keep the result inside the step' },

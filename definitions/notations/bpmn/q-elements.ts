@@ -156,6 +156,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       dedupKey: optional(feel('dedupKey')),
       ack: optional('ack'),
       dataClass: optional('text'),
+      queue: optional('boolean'),
     },
     exclusive: [
       ['messageTypeValue', 'messageTypePattern'],
@@ -251,6 +252,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     owners: ['terminateEventDefinition'],
     attributes: { scope: required('exit-scope'), status: optional('exit-status') },
   },
+  exclusive: { ...ROW, owners: ['subProcess'] },
   noInput: { ...ROW, owners: ['serviceTask'] },
   schedule: { ...ROW, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
   request: {

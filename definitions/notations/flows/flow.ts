@@ -78,6 +78,8 @@ export interface FlowSource {
   readonly type: Written | null;
   readonly typePattern: Written | null;
   readonly dedupKey: Written | null;
+  /** Whether a wait takes the messages that came while it was closed. */
+  readonly queue?: boolean;
   /** The files in `rules/` that validate the message. They become `q:validators` in BPMN. */
   readonly validators?: readonly Written[];
   /** The redactors in `redactors/` that apply to the message. They become `q:redactors` in BPMN. */

@@ -13,6 +13,7 @@ import { type FlowDraft, type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } fr
 import { eventKindsOf, label, type ReadContext } from '../read/context.ts';
 import { type CheckContext, report } from './context.ts';
 import { checkEventNode, checkLinks, duplicateCatches } from './events.ts';
+import { checkQueue } from './queues.ts';
 import { warnUnreachable } from './reachability.ts';
 import { checkProcessStart, checkSubProcess } from './scopes.ts';
 
@@ -34,6 +35,7 @@ export function* checkGraph(
     yield;
     checkEventNode(check, draft);
     checkOutgoing(check, draft);
+    checkQueue(check, draft);
     checkInstantiating(check, draft);
     if (SUB_PROCESS_KINDS.has(draft.kind) && draft.isExecuted) {
       checkSubProcess(check, draft);

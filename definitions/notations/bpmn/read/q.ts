@@ -27,6 +27,7 @@ export function readSource(context: ReadContext, element: XmlElement): SourceDef
   const value = attributeOf(source, 'messageTypeValue');
   const pattern = attributeOf(source, 'messageTypePattern');
   const ack = attributeOf(source, 'ack');
+  const queue = attributeOf(source, 'queue');
   const computedName = semanticExpression(context, element, 'computedName');
   return {
     ...(computedName === null ? {} : { computedName }),
@@ -42,6 +43,7 @@ export function readSource(context: ReadContext, element: XmlElement): SourceDef
     dedupKey: context.expressions.attribute(source, 'dedupKey'),
     ack: ack === 'on-persist' || ack === 'on-complete' ? ack : null,
     dataClass: attributeOf(source, 'dataClass'),
+    ...(queue !== null && { queue: queue === 'true' }),
     ...readMessageRules(context, element, source),
     place: placeOf(context, source),
   };

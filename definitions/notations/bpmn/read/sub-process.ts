@@ -1,11 +1,13 @@
 /** Reads all kinds of sub-process into the model. BPMN 2.0.2 §10.3.5, §13.3.4, §13.3.5, §13.5.4. */
-import { findAttribute } from '../../../data/xml/document.ts';
+import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
+import { readBoolean } from '../../../data/xml/schema-values.ts';
 import type { ActivityBase, AdHocVariant, SubProcess } from '../../../model/model.ts';
 import type { GraphDraft, NodeDraft } from '../graph.ts';
 import { eventSubProcessesOf, launchableOf, scopeStartOf, startEventsOf } from '../scope-start.ts';
 import { semanticExpression } from '../vendor-semantics.ts';
-import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './context.ts';
+import { booleanOf, choiceOf, label, onlyChild, qChild, type ReadContext } from './context.ts';
 import { readScopeVariables } from './data.ts';
+import { rejectQ } from './q.ts';
 
 /** Returns null if the sub-process's variant has an error. Errors in its graph are reported by the graph's checks. */
 export function readSubProcess(
@@ -48,8 +50,14 @@ function readVariant(
   if (isTriggered) {
     // The graph check reports an event sub-process that does not have exactly one start event.
     const [start, second] = startEventsOf(graph, draft.children);
-    return start === undefined || second !== undefined ? null : { kind: 'event', startEventId: start.id };
+    if (start === undefined || second !== undefined) return null;
+    if (readBoolean(attributeOf(start.element, 'isInterrupting') ?? 'true') !== false) {
+      rejectQ(context, element, ['exclusive'], 'it interrupts, so nothing runs beside it');
+    }
+    const isExclusive = qChild(element, 'exclusive') !== null;
+    return { kind: 'event', startEventId: start.id, ...(isExclusive && { isExclusive }) };
   }
+  rejectQ(context, element, ['exclusive'], 'it is not an event sub-process');
   switch (draft.kind) {
     case 'transaction':
       return { kind: 'transaction' };

@@ -81,6 +81,7 @@ export function sourceOf(make: ElementMaker, source: FlowSource): XmlElement {
     messageTypeValue: type,
     messageTypePattern: typePattern,
     dedupKey,
+    queue: source.queue === undefined ? null : generated(channel.place, String(source.queue)),
   };
   return make.q(
     'source',

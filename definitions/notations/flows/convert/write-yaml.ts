@@ -393,6 +393,7 @@ function sourceEntries(source: FlowSource): readonly Entry[] {
     ['type', text(source.type)],
     ['type-pattern', text(source.typePattern)],
     ['dedup-key', feel(source.dedupKey)],
+    ['queue', source.queue],
     ['validators', source.validators?.map((each) => each.text)],
     [
       'on-validation',

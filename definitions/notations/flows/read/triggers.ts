@@ -5,6 +5,7 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import { parseTimerText, timerKindOf } from '../../../model/time/timer-text.ts';
 import { form, optional, type FieldValues } from '../../yaml/forms.ts';
 import { mapped, named } from '../../yaml/kinds.ts';
+import { flag } from '../../yaml/scalars.ts';
 import type { YamlMapping } from '../../yaml/value.ts';
 import { TIMER_KEYS, type FlowTimer, type Trigger } from '../flow.ts';
 import { channel, checkExpression, expression, name, readString, type Kind } from './kinds.ts';
@@ -94,15 +95,24 @@ export const triggerFields = {
   ),
 } as const;
 
+/** The fields of a trigger for which a running instance waits. */
+export const waitFields = {
+  ...triggerFields,
+  queue: optional(
+    flag,
+    'With `true`, the wait takes every message that came while it was closed, in order. With `false`, it takes none of those. Default: it takes one that came before the instance first waited for it.',
+  ),
+} as const;
+
 export const triggerRules = {
   oneOf: ['channel', 'timer', 'signal', 'condition'],
   exclusive: sourceRules,
 } as const;
 
-type TriggerValues = FieldValues<typeof triggerFields>;
+type TriggerValues = FieldValues<typeof triggerFields> & { readonly queue?: boolean | null };
 
 /** These keys apply only to a message trigger. */
-const MESSAGE_KEYS = ['merge', 'type', 'type-pattern', 'alias', 'dedup-key'];
+const MESSAGE_KEYS = ['merge', 'type', 'type-pattern', 'alias', 'dedup-key', 'queue'];
 /** These keys need a message too, but they get only a warning, because release 0.3.0 accepted them on any trigger. */
 const TOLERATED_KEYS = ['validators', 'on-validation', 'redactors'];
 
@@ -112,9 +122,10 @@ export function triggerOf(
   mapping: YamlMapping,
   dedupKey: Written | null = null,
 ): Trigger | null {
-  const { channel: from, timer: time, signal, condition } = values;
+  const { channel: from, timer: time, signal, condition, queue = null } = values;
   if (from !== null) {
-    return { kind: 'message', source: sourceOf(from, values, dedupKey), aliases: values.alias ?? [] };
+    const source = { ...sourceOf(from, values, dedupKey), ...(queue !== null && { queue }) };
+    return { kind: 'message', source, aliases: values.alias ?? [] };
   }
   const foreignKeys = signal === null ? [...MESSAGE_KEYS, 'variable'] : MESSAGE_KEYS;
   const foreign = mapping.entries.filter(({ key }) => foreignKeys.includes(key.text));

@@ -6,7 +6,7 @@ import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 import { REQUEST_KEYS, type Start, type WaitFirstStep } from '../flow.ts';
 import { choice, expression, name, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';
 import { list, oneOrMore } from './lists.ts';
-import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
+import { triggerFields, triggerOf, triggerRules, waitFields } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
 import {
   BASE_KEYS,
@@ -23,7 +23,7 @@ type Alternative = WaitFirstStep['alternatives'][number];
 
 const alternativeForm = {
   fields: {
-    ...triggerFields,
+    ...waitFields,
     steps: optional(stepsOrNone, 'The steps that run if this entry of the list comes first.'),
   },
   rules: triggerRules,
@@ -49,7 +49,7 @@ const waitOne = formVerb({
   about:
     'Waits for a message on a channel, a timer, a signal or a condition, or for the first of a list of them.',
   main: 'channel',
-  fields: { ...triggerFields, compensate: undoField },
+  fields: { ...waitFields, compensate: undoField },
   rules: triggerRules,
   build: (base, values, step) => {
     const trigger = triggerOf(values, step);

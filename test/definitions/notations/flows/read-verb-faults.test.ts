@@ -285,7 +285,7 @@ table(
       '- wait: a\n  ▮dedup-key: b',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, validators, on-validation, redactors, alias, compensate, id, name, audit, intended.',
+        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, validators, on-validation, redactors, alias, queue, compensate, id, name, audit, intended.',
       ],
     ],
     ['- wait: ▮[ { channel: a } ]', ['FLOWS.VALUE_INVALID', 'wait has only 1 item; it needs at least 2.']],

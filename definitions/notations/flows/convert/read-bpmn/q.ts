@@ -18,9 +18,9 @@ import { attribute, type BpmnSource, required } from './source.ts';
 
 /** For each q element, the attributes that a flow can express. */
 export const SUPPORTED_ATTRIBUTES = {
-  source: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'dedupKey'],
+  source: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'dedupKey', 'queue'],
   /** A wait has these attributes. Only a start can have a dedup key. */
-  answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern'],
+  answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern', 'queue'],
   alias: ['name', 'expression', 'message', 'unique', 'onConflict', 'multi'],
   send: ['channel', 'destination', 'contentType', 'body'],
   reply: ['contentType', 'body', 'continue', 'mode', 'schema'],
@@ -51,7 +51,9 @@ export function readFlowSource(source: BpmnSource, element: XmlElement): FlowSou
   const [validators, redactors, onValidation] = ['validators', 'redactors', 'onValidation'].map((name) =>
     element.children.find(({ namespace, localName }) => namespace === Q_NAMESPACE && localName === name),
   );
+  const queue = attributeOf(element, 'queue');
   return {
+    ...(queue !== null && { queue: queue === 'true' }),
     ...(validators && { validators: validators.children.map((each) => required(source, each, 'source')) }),
     ...(redactors && { redactors: redactors.children.map((each) => required(source, each, 'ref')) }),
     ...(onValidation && {
