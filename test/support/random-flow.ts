@@ -220,6 +220,49 @@ function loops(step: MadeSteps): MadeSteps {
   );
 }
 
+/** A continuing handler of a block with `on-message` may not wait for anything but a call or a timer. */
+const briefStep: MadeSteps = fc.oneof(
+  call,
+  send,
+  reply.map((body) => (name: Namer) => [{ reply: body, id: name('reply') }]),
+  one((name) => ({ wait: { timer: 'PT5M' }, id: name('wait') })),
+  one((name) => ({ compensate: 'all', id: name('compensate') })),
+);
+
+function onMessage(step: MadeSteps): Made<readonly Mapping[]> {
+  const handler = (own: Mapping, inside: MadeSteps): Made<Mapping> =>
+    stepsOf(inside, 0).map((steps) => (name) => ({
+      id: name('on'),
+      channel: name('changes'),
+      variable: name('change'),
+      ...own,
+      steps: steps(name),
+    }));
+  return fc
+    .array(fc.oneof(handler({}, step), handler({ continue: true }, briefStep)), {
+      minLength: 1,
+      maxLength: 2,
+    })
+    .map((each) => (name) => each.map((make) => make(name)));
+}
+
+/** A `try` with `on-message`, and perhaps with a timer that takes turns with its handlers. */
+function listening(step: MadeSteps): MadeSteps {
+  return fc
+    .tuple(stepsOf(step, 1), onMessage(step), fc.option(stepsOf(briefStep, 0), { nil: null }), fc.boolean())
+    .map(([inside, handlers, timed, catches]) => (name) => [
+      {
+        try: inside(name),
+        id: name('try'),
+        ...(catches && { 'on-error': { id: name('on') } }),
+        'on-message': handlers(name),
+        ...(timed && {
+          'on-timeout': { id: name('on'), every: 'R2/PT1M', continue: true, steps: timed(name) },
+        }),
+      },
+    ]);
+}
+
 function attempt(step: MadeSteps): MadeSteps {
   const handler = (own: fc.Arbitrary<Mapping>): Made<Mapping> =>
     fc.tuple(own, stepsOf(step, 0)).map(([parts, steps]) => (name) => ({
@@ -272,6 +315,7 @@ function stepAt(depth: number): MadeSteps {
     { weight: 1, arbitrary: waitFirst(inner) },
     { weight: 1, arbitrary: loops(inner) },
     { weight: 3, arbitrary: attempt(inner) },
+    { weight: 1, arbitrary: listening(inner) },
   );
 }
 
@@ -309,8 +353,14 @@ const flow: Made<Mapping> = fc
     }),
     starts,
     stepsOf(stepAt(MAX_DEPTH), 1),
+    fc.oneof({ weight: 5, arbitrary: fc.constant(null) }, onMessage(leaf)),
   )
-  .map(([own, start, steps]) => (name) => ({ id: 'p', ...own, steps: [...start(name), ...steps(name)] }));
+  .map(([own, start, steps, handlers]) => (name) => ({
+    id: 'p',
+    ...own,
+    steps: [...start(name), ...steps(name)],
+    ...(handlers && { 'on-message': handlers(name) }),
+  }));
 
 /** Texts of files of `flows/`, each of a process `p`. Some have steps that nothing leads to. */
 export function flowTexts(): fc.Arbitrary<string> {

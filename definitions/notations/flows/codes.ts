@@ -48,9 +48,13 @@ export const flowsCodes = {
     'A break or next stands outside a loop, or a break in a for-each whose runs go on at once.',
     'Move the step into a loop, or give the for-each one-by-one: true.',
   ),
+  'SUTRA.FLOWS.WAIT_IN_HANDLER': refusal(
+    'A handler with `continue: true` in a block with `on-message` waits for a message, a signal, a condition or a person. The block would take no other message meanwhile.',
+    'Set a variable in the handler, and wait in the steps of the block.',
+  ),
   'SUTRA.FLOWS.VARIABLE_OUT_OF_SCOPE': refusal(
-    'A step reads a variable that belongs to the runs of a for-each, outside that loop.',
-    'Collect the variable into a list, or set or declare it before the loop.',
+    'A step reads a variable that belongs to the runs of a for-each or of a message handler, outside these.',
+    'Collect the variable into a list, or set or declare it before the loop. In a handler, copy the message to another variable.',
   ),
   'SUTRA.FLOWS.VARIABLE_RACE': refusal(
     'Runs or branches that go on at once write the same variable, or one reads what another writes.',

@@ -1,5 +1,5 @@
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
-import { allIn, interrupts, partsOf } from './flow-parts.ts';
+import { allIn, HANDLER_SUFFIX, interrupts, isExclusivePart, partsOf, stepsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps } from './flow.ts';
 
 export interface FlowCompensation {
@@ -7,7 +7,7 @@ export interface FlowCompensation {
   readonly activityIds: ReadonlyMap<string, string>;
   /** Of those ids, these have something to undo only if a flow that they call has. */
   readonly callerIds: ReadonlySet<string>;
-  /** Each `compensate` step, with the ids of the `try` steps whose handlers it is in, innermost first. */
+  /** Each `compensate` step, with the ids of the running blocks that it reaches into, innermost first. */
   readonly throws: ReadonlyMap<CompensateStep, readonly string[]>;
   /** Whether any compensation is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
@@ -21,6 +21,7 @@ export function compensationOf(flow: Flow): FlowCompensation {
   const activityIds = new Map<string, string>();
   const callerIds = new Set<string>();
   const throws = new Map<CompensateStep, readonly string[]>();
+  const outerBlockIds: string[] = [];
   let isNested = false;
   let hasHandlerBesideFlow = false;
   const visit = (steps: Steps, tryIds: readonly string[], isInBlock: boolean): void => {
@@ -32,22 +33,30 @@ export function compensationOf(flow: Flow): FlowCompensation {
         activityIds.set(step.id.text, step.id.text);
         callerIds.add(step.id.text);
       }
+      if (!isInBlock && isBlock(step) && (canBeUndone(step) || callsFlow(step)))
+        outerBlockIds.push(step.id.text);
       if (step.verb === 'try' && callsFlow(step)) hasHandlerBesideFlow ||= !step.handlers.every(interrupts);
       for (const part of partsOf(step)) {
         if (!isBlock(step)) visit(part.steps, tryIds, isInBlock);
-        else if (part.id !== null) visit(part.steps, [step.id.text, ...tryIds], isInBlock);
+        else if (part.id !== null)
+          visit(part.steps, [step.id.text, ...tryIds], isInBlock || isExclusivePart(step, part.steps));
         else visit(part.steps, passesOn(step) ? tryIds : [], true);
       }
     }
   };
   visit(flow.steps, [], false);
+  // A handler of the whole flow undoes all that has finished, also inside the blocks that still run.
+  for (const handler of flow.handlers ?? []) {
+    const runningIds = interrupts(handler) ? [] : outerBlockIds;
+    visit(handler.steps, [handler.id.text + HANDLER_SUFFIX, ...runningIds], true);
+  }
   return {
     activityIds,
     callerIds,
     hasHandlerBesideFlow,
     throws,
     isNested,
-    hasTimedCall: allIn(flow.steps).some(undoesTimedCall),
+    hasTimedCall: stepsOf(flow).some(undoesTimedCall),
   };
 }
 
@@ -71,17 +80,22 @@ function hasOwnUndo(step: Step): boolean {
   return step.verb === 'try' && step.compensation !== null;
 }
 
-/** Whether the block or a step inside it has `compensate`. The handlers of a `try` count as outside, like boundary events. */
+/** Whether the block or a step inside it has `compensate`. */
 function canBeUndone(block: Step): boolean {
   if (hasOwnUndo(block)) return true;
-  return partsOf(block).some(({ id, steps }) => id === null && allIn(steps).some(hasOwnUndo));
+  return stepsInside(block).some(hasOwnUndo);
+}
+
+/** The handlers of a `try` count as outside, like boundary events, unless they are exclusive. */
+function stepsInside(block: Step): readonly Step[] {
+  return partsOf(block).flatMap(({ id, steps }) =>
+    id === null || isExclusivePart(block, steps) ? allIn(steps) : [],
+  );
 }
 
 /** Whether the step is a `flow`, or a block with one inside. */
 function callsFlow(step: Step): boolean {
-  const inside = isBlock(step)
-    ? partsOf(step).flatMap(({ id, steps }) => (id === null ? allIn(steps) : []))
-    : [];
+  const inside = isBlock(step) ? stepsInside(step) : [];
   return [step, ...inside].some(({ verb }) => verb === 'flow');
 }
 

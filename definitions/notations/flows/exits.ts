@@ -1,5 +1,12 @@
 /** Where the steps `end`, `break`, `next` and `rethrow` stand, which decides what they must interrupt and whether they are allowed. */
-import { allIn, interrupts, partsOf } from './flow-parts.ts';
+import {
+  allIn,
+  exclusiveHandlersOf,
+  interrupts,
+  isExclusivePart,
+  partsOf,
+  type Block,
+} from './flow-parts.ts';
 import type {
   BreakStep,
   EndStep,
@@ -14,29 +21,33 @@ import type {
 } from './flow.ts';
 
 export interface ExitSite {
-  /** This is the innermost loop. Undo steps are in none, because they run after their loop has ended. */
+  /** This is the innermost loop. Undo steps are in none, because they run after their loop has ended, and nor are exclusive handlers. */
   readonly loop: ForEachStep | RepeatStep | null;
   /** The step is inside a sub-process. */
   readonly isInBlock: boolean;
   /** The step is in a branch of `parallel`, or in a handler with `continue: true`. */
   readonly isBeside: boolean;
-  /** Earlier in the file is such a handler that waits, and so may still run after its `try`. */
+  /** Earlier in the file is such a handler that waits, and so may still run after its `try`. Or the flow itself has one. */
   readonly hasLingeringHandler: boolean;
 }
 
 export function exitSitesOf(flow: Flow): ReadonlyMap<EndStep | BreakStep | NextStep, ExitSite> {
   const sites = new Map<EndStep | BreakStep | NextStep, ExitSite>();
-  let hasLingeringHandler = false;
+  let hasLingeringHandler = exclusiveHandlersOf(flow).some(({ steps }) => canWait(steps));
   const visit = (steps: Steps, site: ExitSite): void => {
     for (const step of steps) {
       if (step.verb === 'end' || step.verb === 'break' || step.verb === 'next')
         sites.set(step, { ...site, hasLingeringHandler });
       if (step.verb === 'try')
-        hasLingeringHandler ||= step.handlers.some((each) => !interrupts(each) && canWait(each.steps));
+        hasLingeringHandler ||= step.handlers.some(
+          (each) => !interrupts(each) && !isExclusivePart(step, each.steps) && canWait(each.steps),
+        );
       for (const part of partsOf(step)) visit(part.steps, { ...site, ...siteIn(step, part.steps) });
     }
   };
   visit(flow.steps, { loop: null, isInBlock: false, isBeside: false, hasLingeringHandler: false });
+  for (const { steps } of flow.handlers ?? [])
+    visit(steps, { loop: null, isInBlock: true, isBeside: false, hasLingeringHandler });
   return sites;
 }
 
@@ -47,7 +58,7 @@ function siteIn(step: Step, steps: Steps): Partial<ExitSite> {
   if (step.verb !== 'try') return {};
   if (steps === step.steps) return { isInBlock: true };
   const handler = step.handlers.find((each) => each.steps === steps);
-  if (handler === undefined) return { loop: null, isInBlock: true };
+  if (handler === undefined || isExclusivePart(step, steps)) return { loop: null, isInBlock: true };
   return interrupts(handler) ? {} : { isBeside: true };
 }
 
@@ -63,7 +74,14 @@ export function hasRunsAtOnce({ isParallel, atOnce }: ForEachStep): boolean {
 }
 
 /** Finds the innermost `on-error` around each `rethrow`. Undo steps are in none, because they run after their handler has ended. */
-export function rethrowsIn(
+export function rethrowsOf({
+  steps,
+  handlers = [],
+}: Block): readonly (readonly [RethrowStep, Handler | null])[] {
+  return rethrowsIn([...steps, ...handlers.flatMap((handler) => handler.steps)]);
+}
+
+function rethrowsIn(
   steps: Steps,
   around: Handler | null = null,
 ): readonly (readonly [RethrowStep, Handler | null])[] {

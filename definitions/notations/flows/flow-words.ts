@@ -21,6 +21,8 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
   [/should undo, in the same scope/, 'should undo, in the same block'],
   [/attach it to another activity or remove it/, 'move it to another try or remove it'],
   [/as another boundary event of/, 'as another handler of'],
+  [/as another event sub-process of/, 'as another handler of'],
+  [/an event that does not interrupt/, 'a handler with continue: true'],
   [/a boundary event catches/, 'an on-error handler catches'],
   [/send the request by a send task/, 'send the request with a send step'],
   [/register it at the start event/, 'give the start an alias of that name'],

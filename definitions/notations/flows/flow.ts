@@ -25,6 +25,8 @@ export interface Flow {
   /** A flow has at least one start. Each begins an instance at the first step. */
   readonly starts: readonly Start[];
   readonly steps: Steps;
+  /** The flow's own `on-message`. BPMN: event sub-processes of the process. */
+  readonly handlers?: readonly Handler[];
   /** The values that were written without `=`. Each stands in its step as a FEEL string. */
   readonly texts?: readonly Written[];
 }
@@ -346,7 +348,7 @@ export interface SetStep extends StepBase {
   readonly assignments: readonly Pair[];
 }
 
-/** A handler of a `try`: a boundary event and the steps that follow it. */
+/** A handler of a `try` or a flow: an event and the steps that follow it. */
 export type Handler = {
   readonly id: Written;
   readonly isIdGiven: boolean;
@@ -363,6 +365,12 @@ export type Handler = {
       readonly codeVariable: Written | null;
       readonly messageVariable: Written | null;
     }
+  | {
+      readonly kind: 'message';
+      readonly source: FlowSource;
+      readonly aliases: readonly FlowAlias[];
+      readonly isInterrupting: boolean;
+    }
   | { readonly kind: 'timeout'; readonly timer: FlowTimer; readonly isInterrupting: boolean }
   | {
       readonly kind: 'escalation';
@@ -372,7 +380,7 @@ export type Handler = {
     }
 );
 
-/** BPMN: sub-process with boundary events. */
+/** BPMN: sub-process with boundary events, and an event sub-process for each exclusive handler. */
 export interface TryStep extends StepBase {
   readonly verb: 'try';
   /** The author wrote `compensate` on a single step, and the reader put this `try` around it. */

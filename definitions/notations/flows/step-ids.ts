@@ -74,11 +74,17 @@ export function derivedStartId({ name, trigger }: Start, isOnly: boolean): strin
   return namedOr(name, ['start', ...(isOnly || trigger === null ? [] : triggerParts(trigger))]);
 }
 
-export function derivedHandlerId(tryId: string, handler: Handler): string {
-  const text = handler.kind === 'timeout' ? '' : slug(handler.code?.text ?? '');
-  const own = [tryId, `on-${handler.kind}`, ...(text === '' ? [] : [text])].join('-');
+/** @param tryId null for a handler of the whole flow */
+export function derivedHandlerId(tryId: string | null, handler: Handler): string {
+  const prefix = tryId === null ? '' : `${tryId}-`;
+  const own = joinedId([`${prefix}on-${handler.kind}`, ...handlerParts(handler)]);
   const fromName = slug(handler.name?.text ?? '');
   return /^[\p{L}_]/u.test(fromName) ? fromName : own;
+}
+
+function handlerParts(handler: Handler): readonly (string | undefined)[] {
+  if (handler.kind === 'message') return [handler.source.channel.text, handler.source.type?.text];
+  return handler.kind === 'timeout' ? [] : [handler.code?.text];
 }
 
 function namedOr(name: Written | null, own: Parts): string {

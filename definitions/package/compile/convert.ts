@@ -19,7 +19,7 @@ import type { FlowCode } from '../../notations/flows/codes.ts';
 import { readBpmn } from '../../notations/flows/convert/read-bpmn/read-bpmn.ts';
 import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
-import { allIn, partsOf } from '../../notations/flows/flow-parts.ts';
+import { partsOf, stepsOf } from '../../notations/flows/flow-parts.ts';
 import type { Flow } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import { timerDialectOf } from '../../vendors/made-for.ts';
@@ -69,7 +69,12 @@ export function flowToDrawnBpmn(file: PackageFile): BpmnConversion {
 }
 
 function idsThatModelersDrop(flow: Flow): readonly Finding[] {
-  const parts = [flow, ...flow.starts, ...allIn(flow.steps).flatMap((step) => [step, ...partsOf(step)])];
+  const parts = [
+    flow,
+    ...flow.starts,
+    ...(flow.handlers ?? []),
+    ...stepsOf(flow).flatMap((step) => [step, ...partsOf(step)]),
+  ];
   return parts.flatMap(({ id }): readonly Finding[] => {
     if (id === null || isModelerId(id.text)) return [];
     const message = `the Camunda Modeler and bpmn-js drop an element with the id ${shown(id.text)}; give it an id in ASCII`;

@@ -1,7 +1,7 @@
 /** Gives the graph of a flow's BPMN, with the labels and the main path that only the flow itself can tell. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { allIn, partsOf } from '../../notations/flows/flow-parts.ts';
+import { partsOf, stepsOf } from '../../notations/flows/flow-parts.ts';
 import type { Flow, Step } from '../../notations/flows/flow.ts';
 import { isOpen } from '../../notations/flows/read/reach.ts';
 import { BARE_END } from '../../notations/flows/step-ids.ts';
@@ -15,7 +15,7 @@ export function flowGraph(flow: Flow, root: XmlElement): Graph {
   const labels = nodeLabels(flow);
   const branchLabels = new Map<string, readonly string[]>();
   const mainBranches = new Map<string, number>();
-  for (const step of allIn(flow.steps)) {
+  for (const step of stepsOf(flow)) {
     const id = step.id.text;
     if (step.verb === 'choose') branchLabels.set(id, caseLabels(step));
     if (step.verb === 'choose' || step.verb === 'wait-first') mainBranches.set(id, mainBranchOf(step));
@@ -35,8 +35,8 @@ export function flowGraph(flow: Flow, root: XmlElement): Graph {
 
 export type StepsById = ReadonlyMap<string, Step>;
 
-export function stepsById({ steps }: Flow): StepsById {
-  return new Map(allIn(steps).map((step) => [step.id.text, step]));
+export function stepsById(flow: Flow): StepsById {
+  return new Map(stepsOf(flow).map((step) => [step.id.text, step]));
 }
 
 /**
@@ -55,14 +55,16 @@ export function withCaseNumbers({ nodes, edges }: Graph, steps: StepsById): Grap
 }
 
 /** Labels the elements that the author wrote. */
-export function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string, string> {
+export function nodeLabels(flow: Flow): ReadonlyMap<string, string> {
+  const { starts, inputs, handlers = [] } = flow;
   const labels = new Map(
     starts.map(({ id, trigger }) => [
       id.text,
       trigger === null ? namesLabel('takes', inputs) : triggerLabel(trigger),
     ]),
   );
-  for (const step of allIn(steps)) {
+  for (const handler of handlers) labels.set(handler.id.text, handlerLabel(handler));
+  for (const step of stepsOf(flow)) {
     labels.set(step.id.text, stepLabel(step.verb, step));
     if (step.verb === 'try')
       for (const handler of step.handlers) labels.set(handler.id.text, handlerLabel(handler));
@@ -76,6 +78,7 @@ export function nodeLabels({ starts, steps, inputs }: Flow): ReadonlyMap<string,
 function addedNodeLabel(flow: Flow, node: XmlElement): string {
   if (BARE_END.test(idIn(node))) return namesLabel('returns', flow.result);
   if (attributeOf(node, 'isForCompensation') !== null) return 'undo steps';
+  if (attributeOf(node, 'triggeredByEvent') !== null) return 'handler';
   if (node.localName === 'subProcess') return 'branch';
   return node.children.some(({ localName }) => localName === 'compensateEventDefinition') ? 'undo' : '';
 }

@@ -21,7 +21,7 @@ export function collapseFrames({ nodes, edges }: Graph, steps: StepsById): Graph
 
 /** Returns the step that can stand for its frame, because nothing else is in there except its own undo step. */
 function onlyStepIn(frame: GraphNode, steps: StepsById): GraphNode | null {
-  if (frame.inner === null || hasChild(frame, 'LoopCharacteristics')) return null;
+  if (frame.inner === null || hasChild(frame, 'LoopCharacteristics') || isHandler(frame)) return null;
   const undoing = frame.inner.edges.filter(({ kind }) => kind === 'association');
   const undoIds = new Set(undoing.flatMap(({ sourceId, targetId }) => [sourceId, targetId]));
   const [, step, end, other] = frame.inner.nodes.filter(({ id }) => !undoIds.has(id));
@@ -29,6 +29,10 @@ function onlyStepIn(frame: GraphNode, steps: StepsById): GraphNode | null {
   if (isNamed(frame) && (isNamed(step) || step.inner !== null)) return null;
   const kind = activityKindOf(step);
   return kind === null ? null : { ...step, kind, label: isNamed(frame) ? frame.label : step.label };
+}
+
+function isHandler({ element }: GraphNode): boolean {
+  return attributeOf(element, 'triggeredByEvent') !== null;
 }
 
 /** An event cannot have boundary events or be an undo step, so it is drawn as a task. The label of a timer needs its symbol. */
@@ -82,6 +86,7 @@ export class SimplifiedGraph {
   #unframed(node: GraphNode, hasUndo: boolean): Graph {
     if (node.inner === null) return { nodes: [node], edges: [] };
     const inner = this.#simplified(node.inner);
+    if (isHandler(node)) return { nodes: [{ ...node, inner }], edges: [] };
     const isAdded = ({ id, kind }: GraphNode): boolean =>
       (kind === 'startEvent' || kind === 'endEvent') && !this.#steps.has(id);
     // The end of a handler that runs beside its step does not finish the block, so it keeps its shape.

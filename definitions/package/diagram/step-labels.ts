@@ -104,6 +104,7 @@ const OWN_ERRORS: ReadonlyMap<string, string> = new Map([
 ]);
 
 export function handlerLabel(handler: Handler): string {
+  if (handler.kind === 'message') return triggerLabel(handler);
   if (handler.kind === 'timeout') {
     const { kind, value } = handler.timer;
     const words = timerWords(kind, value.text);

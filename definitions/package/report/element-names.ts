@@ -6,7 +6,7 @@ import type { PackageFile } from '../../data/package-file.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnXmlSteps } from '../../notations/bpmn/read/bpmn-xml.ts';
-import { allIn } from '../../notations/flows/flow-parts.ts';
+import { stepsOf } from '../../notations/flows/flow-parts.ts';
 import type { Step, StepBase } from '../../notations/flows/flow.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import { PendingId } from '../../notations/flows/step-ids.ts';
@@ -85,7 +85,7 @@ export function flowNamesOf(file: PackageFile): ElementNames {
   if (flow === null) return new Map();
   const lines = new TextDecoder().decode(file.content).split(/\r\n?|\n/);
   const starts = flow.starts.filter(({ trigger }) => trigger !== null);
-  const parts = [...starts, ...allIn(flow.steps).flatMap(withNamedParts)];
+  const parts = [...starts, ...(flow.handlers ?? []), ...stepsOf(flow).flatMap(withNamedParts)];
   const names = parts.map(({ id, name, place }): [string, ElementName] => {
     const isDerived = id instanceof PendingId;
     const { line = 1, column = 1 } = place();

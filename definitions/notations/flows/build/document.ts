@@ -12,10 +12,11 @@ import { Origins } from '../../../data/xml/translated-document.ts';
 import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { FLOW_NAMESPACE_PREFIX } from '../../bpmn/namespaces.ts';
 import { compensationOf } from '../compensation.ts';
-import { exitSitesOf, rethrowsIn } from '../exits.ts';
+import { exitSitesOf, rethrowsOf } from '../exits.ts';
 import type { Flow, Start } from '../flow.ts';
 import { generated, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
+import { buildEventSubProcess } from './handlers.ts';
 import { BuiltIds } from './ids.ts';
 import { BuiltRoots } from './roots.ts';
 import type { Path } from './scope.ts';
@@ -34,7 +35,7 @@ export function buildDocument(flow: Flow, findings: Finding[], byVerb: Builders 
     roots: new BuiltRoots(make, ids),
     compensation: compensationOf(flow),
     exitSites: exitSitesOf(flow),
-    rethrows: new Map(rethrowsIn(flow.steps)),
+    rethrows: new Map(rethrowsOf(flow)),
     findings,
   };
   const process = buildProcess(openSite(context, byVerb), flow);
@@ -51,6 +52,7 @@ function buildProcess(site: Site, flow: Flow): XmlElement {
   const begin = first === undefined ? null : joined(site, first, 'exclusiveGateway', starts);
   const { open } = begin === null ? { open: null } : site.steps(flow.steps, begin);
   if (open !== null) buildLastEnd(site, open);
+  for (const handler of flow.handlers ?? []) buildEventSubProcess(site, handler);
   const inside = [
     ...signatureOf(make, flow),
     ...variablesOf(make, flow.variables),

@@ -28,6 +28,10 @@ export class BuiltIds {
     this.#reserve(flow.id);
     flow.starts.forEach(({ id }) => this.#reserve(id));
     this.#reserveAll(flow.steps);
+    for (const { id, steps } of flow.handlers ?? []) {
+      this.#reserve(id);
+      this.#reserveAll(steps);
+    }
   }
 
   /** Returns the id of an element generated for the step `owner`. `what` names it in messages, such as `the join`. */

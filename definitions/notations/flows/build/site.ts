@@ -81,10 +81,15 @@ export function joined(site: Site, owner: Owner, kind: string, outcomes: readonl
 /** Builds a sub-process's content: a start event, the steps and an end event. `prefix` goes into the ids of the two events. */
 export function insideOf(site: Site, owner: Owner, steps: Steps, prefix = ''): readonly XmlElement[] {
   const inner = site.inner();
+  buildInside(inner, owner, steps, prefix);
+  return inner.scope.elements();
+}
+
+/** Does the same as `insideOf` in a scope that is open already. */
+export function buildInside(inner: Site, owner: Owner, steps: Steps, prefix = ''): void {
   const start = addedNode(inner, owner, 'startEvent', [`${prefix}-start`, 'the start']);
   const { open } = inner.steps(steps, inner.scope.add(start, []));
   if (open !== null) {
     inner.scope.add(addedNode(inner, owner, 'endEvent', [`${prefix}-end`, 'the end']), [open]);
   }
-  return inner.scope.elements();
 }

@@ -3,19 +3,33 @@
  *
  * T1 After an interrupting handler, the flow continues with the step that follows the `try`.
  * T2 A non-interrupting handler runs in parallel. It ends by itself, and no join waits for it.
+ * T3 An exclusive handler is an event sub-process inside the `try`, which therefore ends only after it.
  */
-import type { XmlElement } from '../../../data/xml/document.ts';
-import { interrupts } from '../flow-parts.ts';
+import { exclusiveHandlersOf, interrupts } from '../flow-parts.ts';
 import type { Handler, TryStep } from '../flow.ts';
 import { generated } from './context.ts';
-import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
-import { timerOf } from './triggers.ts';
-import { caughtOf } from './vocabulary.ts';
+import { buildEventSubProcess, triggerPartsOf } from './handlers.ts';
+import {
+  addedNode,
+  buildInside,
+  insideOf,
+  joined,
+  nodeOf,
+  type Outcome,
+  type Site,
+  type StepBuilder,
+} from './site.ts';
 
 export const buildTry: StepBuilder<'try'> = (site, step, from) => {
-  const children = insideOf(site, step, step.steps);
+  const exclusive = exclusiveHandlersOf(step);
+  const inner = site.inner();
+  buildInside(inner, step, step.steps);
+  for (const handler of exclusive) buildEventSubProcess(inner, handler);
+  const children = inner.scope.elements();
   const done = site.scope.add(nodeOf(step, 'subProcess', { children }), [from]);
-  const handled = step.handlers.flatMap((handler) => buildHandler(site, step, handler) ?? []);
+  const handled = step.handlers
+    .filter((handler) => !exclusive.includes(handler))
+    .flatMap((handler) => buildHandler(site, step, handler) ?? []);
   buildCompensation(site, step);
   const open = joined(site, step, 'exclusiveGateway', [{ open: done, mayEnd: false }, ...handled]);
   return { open, mayEnd: handled.some(({ mayEnd }) => mayEnd) };
@@ -28,27 +42,13 @@ function buildHandler(site: Site, step: TryStep, handler: Handler): Outcome | nu
     attachedToRef: generated(handler.place, step.id.text),
     cancelActivity: isInterrupting ? null : generated(handler.place, 'false'),
   };
-  const event = nodeOf(handler, 'boundaryEvent', { attributes, children: [caught(site, handler)] });
+  const event = nodeOf(handler, 'boundaryEvent', { attributes, ...triggerPartsOf(site, handler) });
   const outcome = site.steps(handler.steps, site.scope.add(event, []));
   if (isInterrupting) return outcome;
   if (outcome.open !== null) {
     site.scope.add(addedNode(site, handler, 'endEvent', ['-end', 'the end']), [outcome.open]);
   }
   return null;
-}
-
-function caught({ context }: Site, handler: Handler): XmlElement {
-  const { make, roots } = context;
-  if (handler.kind === 'timeout') return timerOf(context, handler.timer);
-  const { kind, code, codeVariable, place } = handler;
-  const taken = caughtOf(make, codeVariable, kind === 'error' ? handler.messageVariable : null);
-  const at = code ?? generated(place);
-  return make.bpmn(
-    `${kind}EventDefinition`,
-    at,
-    { [`${kind}Ref`]: code === null ? null : roots.reference(kind, code) },
-    taken.length === 0 ? [] : [make.bpmn('extensionElements', at, {}, taken)],
-  );
 }
 
 /** Builds a compensation boundary event, associated with a sub-process of the undo steps. BPMN 2.0.2 §10.7. */

@@ -1,13 +1,13 @@
 /** Tells which uses of a variable can happen in either order. */
 import { overlap } from '../../../model/variables/accesses.ts';
 import { canWait } from '../exits.ts';
-import { allIn } from '../flow-parts.ts';
-import type { Step } from '../flow.ts';
+import { allIn, isExclusivePart } from '../flow-parts.ts';
+import type { Step, Steps } from '../flow.ts';
 import { isAtOnce, isUndo, type Level } from './positions.ts';
 import { isWrite, type FlowUses, type Use } from './uses.ts';
 
 export function isSameVariable(one: Use, other: Use): boolean {
-  return one.around[one.holder]?.step === other.around[other.holder]?.step && overlap(one.path, other.path);
+  return one.around[one.holder]?.steps === other.around[other.holder]?.steps && overlap(one.path, other.path);
 }
 
 /** Returns the index of the innermost level at which a write races with another use of its variable, or -1 if there is none. */
@@ -32,6 +32,10 @@ function runsBeside(
   write: Use,
   other: Use,
 ): boolean {
+  if (step.verb === 'try' && isExclusivePart(step, steps)) {
+    // Such handlers take turns, their block ends after them, and its steps are meant to read what they write.
+    return beside?.steps === step.steps && isWrite(other) && !isBeforeHandlers(other, step.steps);
+  }
   if (step.verb === 'try') {
     // A handler with `continue: true` may read what its `try` writes, because it is there to report on that work.
     if (beside !== undefined) return beside.steps === step.steps;
@@ -41,6 +45,14 @@ function runsBeside(
   if (step.verb === 'parallel') return beside.steps !== steps;
   // The loop's own `until` is there to watch a count.
   return other.id !== step.id.text || other.origin !== undefined || write.kind !== 'update';
+}
+
+/** Whether the use is in the steps that a block runs in its first turn, before it can take any message. */
+function isBeforeHandlers({ id, isInUndo }: Use, steps: Steps): boolean {
+  const mayPause = (step: Step): boolean =>
+    canWait([step]) || allIn([step]).some(({ verb }) => verb === 'for-each' || verb === 'repeat');
+  const end = steps.findIndex(mayPause);
+  return !isInUndo && allIn(end < 0 ? steps : steps.slice(0, end)).some((step) => step.id.text === id);
 }
 
 /** Undo steps belong to a run or branch only if it also has the step that runs them. */

@@ -6,7 +6,7 @@ import { compileExpression, isFeel } from '../../../feel.ts';
 import { childExpressions, type Expression } from '../../../feel/ast.ts';
 import { isVariableName } from '../../bpmn/q-values.ts';
 import type { FlowCode } from '../codes.ts';
-import { allIn } from '../flow-parts.ts';
+import { stepsOf } from '../flow-parts.ts';
 import type { Flow } from '../flow.ts';
 
 export const EQUALS_MISSING: FlowCode = 'SUTRA.FLOWS.EQUALS_MISSING';
@@ -40,9 +40,10 @@ const COMPOUND = /^[\p{L}\p{N}_.]+(?:[-/][\p{L}\p{N}_.]+)+$/u;
 const NAME_IN_CODE = /(?<![\p{L}\p{N}_.@/?&=-])[\p{L}_][\p{L}\p{N}_]*(?=\.\p{L}|\}| *[*<>=+] |\s*[!=]=)/gu;
 
 /** The place of a finding is that of the missing `=`. */
-export function checkTexts({ texts = [], steps }: Flow, names: FlowNames): readonly Finding[] {
+export function checkTexts(flow: Flow, names: FlowNames): readonly Finding[] {
+  const { texts = [] } = flow;
   // The outputs of a `flow` step read the variables of the called flow, which may be in another package.
-  const outputs = allIn(steps).flatMap((step) => (step.verb === 'flow' ? step.output : []));
+  const outputs = stepsOf(flow).flatMap((step) => (step.verb === 'flow' ? step.output : []));
   const ofCalled = new Set(outputs.map(({ value }) => value.place));
   return texts.flatMap((text) => {
     const reason = reasonToDoubt(text.text.trim(), ofCalled.has(text.place) ? ANY_NAMES : names);

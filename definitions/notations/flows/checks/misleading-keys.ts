@@ -4,14 +4,14 @@ import { asAdvice } from '../../../advice.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
-import { allIn } from '../flow-parts.ts';
+import { stepsOf } from '../flow-parts.ts';
 import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger } from '../flow.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 type Note = readonly [at: { readonly place: PlaceSource }, message: string, isProof?: boolean];
 
 export function checkMisleadingKeys(flow: Flow, processes: Processes): readonly Finding[] {
-  const steps = allIn(flow.steps);
+  const steps = stepsOf(flow);
   const findingsAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
     [...notes].map(([at, message, isProof = false]) => {
       const place = { ...at.place(), elementId };
@@ -22,6 +22,7 @@ export function checkMisleadingKeys(flow: Flow, processes: Processes): readonly 
     ...flow.starts.flatMap(({ id, trigger }) =>
       trigger?.kind === 'message' ? findingsAt(id.text, checkSource(trigger.source)) : [],
     ),
+    ...(flow.handlers ?? []).flatMap((handler) => findingsAt(handler.id.text, checkHandler(handler))),
     ...steps.flatMap((step) =>
       findingsAt(step.id.text, [...checkBlankKeys(step, processes), ...checkStep(step)]),
     ),
@@ -88,7 +89,9 @@ function* checkWait(trigger: Trigger): Generator<Note> {
 }
 
 function* checkHandler(handler: Handler): Generator<Note> {
-  if (handler.kind === 'timeout') {
+  if (handler.kind === 'message') {
+    yield* checkSource(handler.source);
+  } else if (handler.kind === 'timeout') {
     if (handler.isInterrupting && isRepeatedDuration(handler.timer))
       yield [
         handler.timer.value,

@@ -34,6 +34,13 @@ export function isAtOnce({ step, steps }: Level): boolean {
   return step.verb === 'try' && step.handlers.some((each) => each.steps === steps && !interrupts(each));
 }
 
+/** Whether the level is a continuing `on-message` and the name is that of its message, of which each run has its own. */
+export function isMessageOf({ step, steps }: Level, name: string): boolean {
+  const handler = step.verb === 'try' ? step.handlers.find((each) => each.steps === steps) : undefined;
+  if (handler?.kind !== 'message' || handler.isInterrupting || handler.source.isMerged) return false;
+  return name === (handler.source.variable?.text ?? 'payload');
+}
+
 export function isLoop({ step }: Level): boolean {
   return step.verb === 'for-each' || step.verb === 'repeat';
 }

@@ -61,7 +61,7 @@ function lateWait(uses: FlowUses, { node, access, loopId }: LateRead): VariableF
   return { ...finding, severity: 'warning', isAdvice: true };
 }
 
-/** Finds a read that only a step inside some other loop could satisfy, such as a user task with a field of that name. */
+/** Finds a read that only a step inside some other loop or handler could satisfy, such as a user task with a field of that name. */
 function strayRead(uses: FlowUses, read: Use): VariableFinding | null {
   const { process } = uses;
   if (isWrite(read) || read.isDoubtful === true || read.isSurelyWritten) return null;
@@ -69,10 +69,19 @@ function strayRead(uses: FlowUses, read: Use): VariableFinding | null {
   if (read.around.some(({ step }) => step.verb === 'for-each' && step.item.text === read.name)) return null;
   const named = uses.writesOf(read.name);
   const open = uses.of('').filter(({ origin }) => named.length === 0 || origin?.kind !== 'error-report');
-  const loops = [...named, ...open].map((write) => write.around[write.holder]?.step);
-  const isVisible = loops.some((loop) => loop === undefined || read.around.some(({ step }) => step === loop));
+  const holders = [...named, ...open].map((write) => write.around[write.holder]);
+  const isVisible = holders.some(
+    (holder) => holder === undefined || read.around.some(({ steps }) => steps === holder.steps),
+  );
   const isNamed = [...named, ...open].some(({ origin }) => origin?.kind !== 'error-report');
-  return isVisible || !isNamed ? null : outOfScope(read.id, read, loops[0]?.id.text ?? '');
+  if (isVisible || !isNamed) return null;
+  const owner = holders[0]?.step;
+  return owner?.verb === 'try' ? strayMessage(read) : outOfScope(read.id, read, owner?.id.text ?? '');
+}
+
+function strayMessage({ id, name }: Use): VariableFinding {
+  const message = `${shown(name)} belongs to each run of a handler with continue: true, so ${shown(id)} cannot read it; let the handler set another variable to the value`;
+  return { code: 'SUTRA.FLOWS.VARIABLE_OUT_OF_SCOPE', severity: 'error', message, id, name };
 }
 
 function race(uses: FlowUses, write: Use): VariableFinding | null {

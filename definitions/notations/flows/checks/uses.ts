@@ -6,12 +6,21 @@ import { runScopesOf } from '../../../model/variables/run-scopes.ts';
 import { partsOf, type FlowPart } from '../flow-parts.ts';
 import type { Flow, Step, Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
-import { canFollow, isAtOnce, isIn, isLoop, isUndo, type Level, type Position } from './positions.ts';
+import {
+  canFollow,
+  isAtOnce,
+  isIn,
+  isLoop,
+  isMessageOf,
+  isUndo,
+  type Level,
+  type Position,
+} from './positions.ts';
 
 export interface Use extends Access, Position {
   /** The name is empty for a write that may set any variable. */
   readonly name: string;
-  /** The index of the level whose runs hold the variable, or -1 for the flow. */
+  /** The index of the level whose runs hold the variable, which is a loop or a handler, or -1 for the flow. */
   readonly holder: number;
   /** Inside the holder, a level has runs, branches or a handler that go on at once. */
   readonly mayRace: boolean;
@@ -51,7 +60,7 @@ export class FlowUses {
     this.#fieldsOf = fieldsOf;
     const path: Path = { written: new Set() };
     for (const { id } of flow.starts) this.#note(id.text, 'atEnd', [], path);
-    this.#visitAll(flow.steps, [], path);
+    this.#visitAll(withHandlers(flow), [], path);
   }
 
   of(name: string): readonly Use[] {
@@ -71,8 +80,8 @@ export class FlowUses {
     name: string,
     around: readonly Level[],
   ): Pick<Use, 'name' | 'around' | 'holder' | 'mayRace' | 'isInUndo'> {
-    const holder = around.findLastIndex(
-      ({ step }) => step.verb === 'for-each' && this.#isOwnedBy(step, name),
+    const holder = around.findLastIndex((level) =>
+      level.step.verb === 'for-each' ? this.#isOwnedBy(level.step, name) : isMessageOf(level, name),
     );
     return {
       name,
@@ -175,6 +184,12 @@ export class FlowUses {
       if (access.kind === 'write' && access.origin?.kind !== 'error-report') path.written.add(name);
     }
   }
+}
+
+/** The handlers of a flow use variables as those of a `try` around all its steps do. */
+function withHandlers({ id, name, place, steps, handlers }: Flow): Steps {
+  if (handlers === undefined) return steps;
+  return [{ verb: 'try', id, isIdGiven: true, name, place, steps, handlers, compensation: null }];
 }
 
 /** Returns what is certain after any of the paths. */

@@ -38,7 +38,7 @@ export class WrittenIds {
     return derivedAlternativeId(alternative) === alternative.id.text ? null : alternative.id.text;
   }
 
-  ofHandler(tryId: string, handler: Handler): string | null {
+  ofHandler(tryId: string | null, handler: Handler): string | null {
     return derivedHandlerId(tryId, handler) === handler.id.text ? null : handler.id.text;
   }
 }
@@ -59,6 +59,10 @@ function areEndsCounted(flow: Flow): boolean {
     }
   };
   visit(flow.steps);
+  for (const { id, steps } of flow.handlers ?? []) {
+    taken.add(id.text);
+    visit(steps);
+  }
   if (isOpen(flow.steps)) taken.add('end');
   const ids = bareEndIds(taken);
   return ends.every((end) => {

@@ -7,7 +7,7 @@
 import { stringify } from 'yaml';
 import type { Written } from '../../../data/xml/source-text.ts';
 import { timerKindOf } from '../../../model/time/timer-text.ts';
-import { allIn } from '../flow-parts.ts';
+import { stepsOf } from '../flow-parts.ts';
 import { TIMER_KEYS, type FlowInput } from '../flow.ts';
 import type {
   EndStep,
@@ -27,7 +27,6 @@ import type {
   StepBase,
   Steps,
   Trigger,
-  TryStep,
   Verb,
 } from '../flow.ts';
 import { REQUEST_KEYS, USER_TASK_KEYS } from '../flow.ts';
@@ -61,7 +60,8 @@ export function writeOutlines(flow: Flow): ReadonlyMap<string, string> {
   };
   add(flow.id, signatureEntries(flow));
   for (const start of flow.starts) add(start.id, [...startEntries(start), ...signatureEntries(flow)]);
-  for (const step of allIn(flow.steps)) {
+  for (const handler of flow.handlers ?? []) add(handler.id, handlerEntries(handler));
+  for (const step of stepsOf(flow)) {
     outlines.set(step.id.text, stringify(writer.step(step, step.verb), STYLE).trimEnd());
     if (step.verb === 'wait-first')
       for (const { id, trigger } of step.alternatives) add(id, triggerEntries(trigger));
@@ -90,6 +90,7 @@ class FlowWriter {
       ...signatureEntries(flow),
       ['variables', flow.variables.length === 0 ? undefined : new Map(flow.variables.map(variable))],
       ['steps', [...(start === null ? [] : [start]), ...this.#steps(flow.steps)]],
+      this.#handlers(null, flow.handlers ?? [], 'message'),
     );
   }
 
@@ -255,7 +256,9 @@ class FlowWriter {
     set: (step) => [['set', pairs(step.assignments) ?? mapping()]],
     try: (step) => [
       ['try', this.#steps(step.steps)],
-      ...(['error', 'timeout', 'escalation'] as const).map((kind) => this.#handlers(step, kind)),
+      ...(['error', 'message', 'timeout', 'escalation'] as const).map((kind) =>
+        this.#handlers(step.id.text, step.handlers, kind),
+      ),
       ['compensate', step.compensation === null ? undefined : this.#steps(step.compensation.steps)],
     ],
     flow: (step) => [
@@ -276,12 +279,12 @@ class FlowWriter {
   }
 
   /** A single handler needs no list. */
-  #handlers({ id, handlers }: TryStep, kind: Handler['kind']): Entry {
+  #handlers(tryId: string | null, handlers: readonly Handler[], kind: Handler['kind']): Entry {
     const written = handlers
       .filter((handler) => handler.kind === kind)
       .map((handler) =>
         mapping(
-          ['id', this.#ids.ofHandler(id.text, handler) ?? undefined],
+          ['id', this.#ids.ofHandler(tryId, handler) ?? undefined],
           ['name', text(handler.name)],
           ...commonEntries(handler),
           ...handlerEntries(handler),
@@ -306,6 +309,7 @@ function signatureEntries(flow: Flow): readonly Entry[] {
 
 function handlerEntries(handler: Handler): readonly Entry[] {
   const goesOn: Entry = ['continue', handler.kind !== 'error' && !handler.isInterrupting ? true : undefined];
+  if (handler.kind === 'message') return [...triggerEntries(handler), goesOn];
   if (handler.kind === 'timeout') return [[handler.timer.kind, handler.timer.value.text], goesOn];
   return [
     ['code', text(handler.code)],

@@ -24,6 +24,7 @@ export function assignIds(flow: Flow, file: YamlFile): void {
   const isOnly = flow.starts.length === 1;
   flow.starts.forEach((start) => ids.assign(start.id, derivedStartId(start, isOnly), 'the start'));
   ids.assignAll(flow.steps);
+  flow.handlers?.forEach((handler) => ids.assignHandler(null, handler));
   ids.assignSets();
   // If the last step can continue, the flow adds a final end event, which takes the id `end`.
   ids.assignEnds(isOpen(flow.steps));
@@ -76,7 +77,7 @@ class AssignedIds {
         break;
       case 'try':
         this.assignAll(step.steps);
-        step.handlers.forEach((handler) => this.#assignHandler(step.id, handler));
+        step.handlers.forEach((handler) => this.assignHandler(step.id.text, handler));
         this.assignAll(step.compensation?.steps ?? []);
         break;
       default:
@@ -91,8 +92,8 @@ class AssignedIds {
     this.assignAll(compensation?.steps ?? []);
   }
 
-  #assignHandler(tryId: Written, handler: Handler): void {
-    this.assign(handler.id, derivedHandlerId(tryId.text, handler));
+  assignHandler(tryId: string | null, handler: Handler): void {
+    this.assign(handler.id, derivedHandlerId(tryId, handler));
     this.assignAll(handler.steps);
   }
 

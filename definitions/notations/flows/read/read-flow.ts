@@ -16,6 +16,7 @@ import { YamlMapping } from '../../yaml/value.ts';
 import type { Flow, Start } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
 import { refuseStrayExits } from './exits.ts';
+import { refuseWaitsInHandlers } from './held-waits.ts';
 import { assignIds } from './ids.ts';
 import { hintFor, placesAround, stepsReader } from './steps.ts';
 import { refuseUnknownTargets } from './undone.ts';
@@ -65,10 +66,12 @@ function readRoot(file: YamlFile, root: YamlMapping): Flow | null {
     variables: values.variables ?? [],
     starts: starts.length > 0 ? starts : [startById(root)],
     steps,
+    ...(values['on-message'] && { handlers: values['on-message'] }),
     texts: textsIn(file),
   };
   assignIds(flow, file);
   refuseStrayExits(flow, file);
+  refuseWaitsInHandlers(flow, file);
   // A step with an error is not in the tree, so a reference to it would seem unknown.
   if (file.findings.every(({ severity }) => severity !== 'error')) refuseUnknownTargets(flow, file);
   return flow;

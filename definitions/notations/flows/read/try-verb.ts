@@ -1,12 +1,13 @@
-import { optional, readForm, type FieldValues, type Fields, type Form } from '../../yaml/forms.ts';
+import { optional, readForm, required, type FieldValues, type Fields, type Form } from '../../yaml/forms.ts';
 import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
 /** `try`: steps, and what is done when they fail, take too long, escalate or are undone. */
 import type { Handler, Step, TryStep } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
-import { code, steps, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';
+import { channel, code, steps, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';
 import { oneOrMore } from './lists.ts';
-import { timeFields, timeRules, timerOf } from './triggers.ts';
+import { sourceFields, sourceOf, sourceRules } from './messages.ts';
+import { timeFields, timeRules, timerOf, waitFields } from './triggers.ts';
 import { BASE_KEYS, baseOf, verb, withBase, type StepBase } from './verb.ts';
 
 const handlerSteps = optional(stepsOrNone, 'The steps of the handler.');
@@ -32,6 +33,21 @@ const timeoutForm = {
 const escalationForm = {
   fields: { code: codeField, 'code-variable': codeVariable, continue: goesOn, steps: handlerSteps },
   rules: {},
+} as const;
+
+const messageForm = {
+  fields: {
+    channel: required(channel, 'The channel on which the message comes.'),
+    ...sourceFields,
+    alias: waitFields.alias,
+    queue: waitFields.queue,
+    continue: optional(
+      flag,
+      'Whether the steps of the block keep running. The handler then takes every message, one at a time.',
+    ),
+    steps: handlerSteps,
+  },
+  rules: { exclusive: sourceRules },
 } as const;
 
 /** One handler, or a list of them. */
@@ -86,6 +102,15 @@ const onEscalation = handlers(escalationForm, (base, values) => ({
   steps: values.steps ?? [],
 }));
 
+export const onMessage = handlers(messageForm, (base, values) => ({
+  ...base,
+  kind: 'message',
+  source: { ...sourceOf(values.channel, values), ...(values.queue !== null && { queue: values.queue }) },
+  aliases: values.alias ?? [],
+  isInterrupting: values.continue !== true,
+  steps: values.steps ?? [],
+}));
+
 /** The option `compensate`, of a `try` and of single steps. */
 export const undoField = optional(
   mapped(steps, (inside, value) => ({ place: value.place, steps: inside })),
@@ -102,13 +127,14 @@ export function undoable(step: Step, compensation: TryStep['compensation']): Ste
 
 export const tryVerb = verb({
   verb: 'try',
-  about: 'Runs its steps, with handlers for errors, timeouts and escalations.',
+  about: 'Runs its steps, with handlers for errors, messages, timeouts and escalations.',
   value: steps,
   options: {
     'on-error': optional(
       onError,
       'Handles the errors of `fail` and `throws`, the BPMN errors that workers report, and SUTRA.CALL.TIMEOUT. Only a handler that names SUTRA.CALL.OUTCOME_UNKNOWN takes that error.',
     ),
+    'on-message': optional(onMessage, 'Handles the messages that come while the steps run.'),
     'on-timeout': optional(onTimeout, 'Runs if the steps have not finished in time.'),
     'on-escalation': optional(onEscalation, 'Handles an `escalate` among the steps.'),
     compensate: undoField,
@@ -119,6 +145,7 @@ export const tryVerb = verb({
     steps: inside,
     handlers: [
       ...(options['on-error'] ?? []),
+      ...(options['on-message'] ?? []),
       ...(options['on-timeout'] ?? []),
       ...(options['on-escalation'] ?? []),
     ],

@@ -11,7 +11,7 @@ import { byFlag, readVariableFlags } from '../variable-flags.ts';
 import { field, id, intended, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
 import { entriesOf, list, pairs, shortOr, spaced } from './lists.ts';
 import { breakVerb, choose, forEach, next, parallel, repeat, rethrow } from './part-verbs.ts';
-import { tryVerb } from './try-verb.ts';
+import { onMessage, tryVerb } from './try-verb.ts';
 import { userTask } from './user-task-verb.ts';
 import type { VerbRow } from './verb.ts';
 import { wait } from './wait-verbs.ts';
@@ -119,6 +119,7 @@ export const flowForm = {
       'Declared variables, by name. They start as null. An entry with only `sensitive` or `shows` declares no variable.',
     ),
     steps: required(topSteps, 'The steps, which run from top to bottom.'),
+    'on-message': optional(onMessage, 'Handles the messages that come at any time while the flow runs.'),
   },
   rules: {},
 } as const;

@@ -32,6 +32,7 @@ describe('the flows in docs/reference/flows.md', () => {
         'Choosing, repeating, doing several things',
         'Variables',
         'When it goes wrong',
+        'Messages at any time',
         'Undoing steps',
       ],
     );

@@ -90,11 +90,11 @@ function withoutEnd(process: ProcessDefinition): readonly string[] {
   return nodes.filter((node) => !ending.has(node.id) && !isBeside(node)).map(({ id }) => id);
 }
 
-/** Compensation is outside of every path. */
+/** Compensation and event sub-processes are outside every path. */
 function isBeside(node: FlowNode): boolean {
   return node.kind === 'boundaryEvent'
     ? node.triggers.some(({ kind }) => kind === 'compensation')
-    : node.kind === 'subProcess' && node.isForCompensation;
+    : node.kind === 'subProcess' && (node.isForCompensation || node.variant.kind === 'event');
 }
 
 function checkPlaces(document: XmlDocument, element: XmlElement, lines: readonly string[]): void {

@@ -14,7 +14,7 @@ table('the file', [
     '▮zzzzzzzz: p\nsteps: [ end ]',
     [
       'FLOWS.KEY_UNKNOWN',
-      '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, intended, inputs, result, variables.',
+      '"zzzzzzzz" is not a key of the flow; its keys are id, name, audit, intended, inputs, result, variables, on-message.',
     ],
   ],
   ['steps: ▮[]', ['FLOWS.EMPTY', 'steps of the flow has no steps; write at least one.']],

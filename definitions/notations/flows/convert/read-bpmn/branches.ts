@@ -39,7 +39,7 @@ export interface ConvertedPath {
 export type BranchEnd = Pick<ConvertedPath, 'open' | 'mayEnd'>;
 
 /** The order in which a `try` lists its handlers. */
-const HANDLERS: readonly Handler['kind'][] = ['error', 'timeout', 'escalation'];
+const HANDLERS: readonly Handler['kind'][] = ['error', 'message', 'timeout', 'escalation'];
 
 export function sortedHandlers(handlers: readonly Handler[]): readonly Handler[] {
   return handlers.toSorted((one, other) => HANDLERS.indexOf(one.kind) - HANDLERS.indexOf(other.kind));

@@ -227,13 +227,14 @@ export type HandlerHead = Handler extends infer Each
     : never
   : never;
 
-/** Converts an error, timer or escalation boundary event. Returns null after reporting that a flow cannot express it. */
+/** Converts a boundary event, or the start of an event sub-process. Returns null after reporting that a flow cannot express it. */
 export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead | null {
   const kind = kindOf(source, draft);
   if (kind === null) return null;
   const { element } = draft;
   const head = headOf(source, draft);
-  const isInterrupting = attributeOf(element, 'cancelActivity') === null || isTrue(element, 'cancelActivity');
+  const flag = draft.kind === 'startEvent' ? 'isInterrupting' : 'cancelActivity';
+  const isInterrupting = attributeOf(element, flag) === null || isTrue(element, flag);
   const caught = kind.definition === null ? null : qChild(kind.definition, 'caught');
   const codeVariable = caught === null ? null : attribute(source, caught, 'code');
   switch (kind.kind) {
@@ -247,6 +248,10 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
             messageVariable: caught === null ? null : attribute(source, caught, 'message'),
           }
         : null;
+    case 'message': {
+      const trigger = readTrigger(source, draft, kind);
+      return trigger?.kind === 'message' ? { ...head, ...trigger, isInterrupting } : null;
+    }
     case 'escalation': {
       const code = rootText(source, kind.definition, 'escalationRef', 'escalationCode');
       return checkEvent(source, draft, kind, { caught: SUPPORTED_ATTRIBUTES.caught })
@@ -261,7 +266,7 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
       return refuse(
         source,
         element,
-        `${label(element)} catches a ${kind.kind} at a border, where flows catch errors, timers and escalations only; wait for it beside the work, as in parallel: any`,
+        `${label(element)} catches a ${kind.kind} at a border, where flows catch errors, messages, timers and escalations only; wait for it beside the work, as in parallel: any`,
       );
   }
 }
@@ -274,8 +279,8 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
     case 'message': {
       const holder = definition !== null && qChild(definition, 'source') !== null ? definition : element;
       const from = qChild(holder, 'source');
-      const sourceAttributes =
-        draft.kind === 'startEvent' ? SUPPORTED_ATTRIBUTES.source : SUPPORTED_ATTRIBUTES.answer;
+      const startsProcess = draft.kind === 'startEvent' && draft.parentId === source.graph.processId;
+      const sourceAttributes = startsProcess ? SUPPORTED_ATTRIBUTES.source : SUPPORTED_ATTRIBUTES.answer;
       return checkEvent(source, draft, kind, {
         source: sourceAttributes,
         request: REQUEST_ATTRIBUTES,

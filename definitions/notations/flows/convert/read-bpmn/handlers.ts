@@ -10,6 +10,7 @@ import {
   withoutLastEnd,
   withoutPathEnd,
 } from './branches.ts';
+import { boundaryProblem } from './event-handlers.ts';
 import type { HandlerHead } from './events.ts';
 import type { PathWalk, ConvertedNode } from './splits.ts';
 
@@ -18,7 +19,9 @@ export function readSubProcess(paths: PathWalk, node: NodeDraft): ConvertedNode 
   if (step === null) paths.fail();
   const after = paths.after(node);
   const branches: ConvertedPath[] = [];
-  const handlers: Handler[] = [];
+  const handlers: Handler[] = step?.verb === 'try' ? [...step.handlers] : [];
+  const heads = [...handlers, ...node.boundaryEventIds.map((id) => paths.nodes.handlers.get(id))];
+  const hasMessageHandler = heads.some((head) => head?.kind === 'message');
   let compensation: TryStep['compensation'] = null;
   for (const id of node.boundaryEventIds) {
     paths.take(id);
@@ -33,8 +36,16 @@ export function readSubProcess(paths: PathWalk, node: NodeDraft): ConvertedNode 
     const handlerPath = paths.ended(paths.walk(paths.after(event)));
     const head = paths.nodes.handlers.get(id) ?? null;
     if (head === null) continue;
+    const problem = boundaryProblem(head, hasMessageHandler);
+    if (problem !== null) paths.refuse(event, problem);
     handlers.push(handlerOf(paths, event, head, handlerPath));
     if (isInterrupting(head)) branches.push(handlerPath);
+  }
+  if (!hasMessageHandler && step?.verb === 'try' && step.handlers.length > 0) {
+    paths.refuse(
+      node,
+      'has an exclusive timer, which a flow has only beside a message handler; make it a boundary event',
+    );
   }
   const mayEnd = branches.some((branch) => branch.mayEnd);
   if (step?.verb !== 'try') return { step, next: after, mayEnd };

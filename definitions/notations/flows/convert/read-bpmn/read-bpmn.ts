@@ -20,7 +20,7 @@ import { bpmnChildren, qChildren, type ReadContext } from '../../../bpmn/read/co
 import { Report } from '../../../bpmn/report.ts';
 import { TemplateDirectory } from '../../../templates/template-directory.ts';
 import type { FlowCode } from '../../codes.ts';
-import { rethrowsIn } from '../../exits.ts';
+import { rethrowsOf } from '../../exits.ts';
 import type { Flow, FlowVariable } from '../../flow.ts';
 import { readVariableFlags } from '../../variable-flags.ts';
 import { noteChanges } from './notes.ts';
@@ -82,7 +82,7 @@ function contextOf(document: XmlDocument): ReadContext {
 
 function readProcess(source: BpmnSource, process: XmlElement): Flow | null {
   const read = readProcessSteps(source, process);
-  for (const [{ id, handlerId }, handler] of rethrowsIn(read?.steps ?? [])) {
+  for (const [{ id, handlerId }, handler] of read === null ? [] : rethrowsOf(read)) {
     if (handler?.id.text === handlerId) continue;
     const message = `in a flow, ${shown(id.text)} could throw only the error of the innermost handler around it; move it, or give it an errorRef`;
     refuse(source, source.graph.nodes.get(id.text)?.element ?? process, message);

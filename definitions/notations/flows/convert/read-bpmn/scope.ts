@@ -4,10 +4,11 @@ import { shown } from '../../../../data/xml/shown.ts';
 import { FLOW_NODES } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
-import { childrenOf } from '../../../bpmn/scope-start.ts';
-import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
+import { childrenOf, startEventsOf } from '../../../bpmn/scope-start.ts';
+import type { Flow, Handler, ParallelStep, Step, Steps, TryStep } from '../../flow.ts';
 import { isOpen } from '../../read/reach.ts';
 import { isPlainEnd, withoutPathEnd } from './branches.ts';
+import { readInnerHandler } from './event-handlers.ts';
 import {
   checkPlainStart,
   type HandlerHead,
@@ -57,7 +58,7 @@ const LOOPS = ['standardLoopCharacteristics', 'multiInstanceLoopCharacteristics'
 export function readProcessSteps(
   source: BpmnSource,
   process: XmlElement,
-): { readonly starts: readonly Start[]; readonly steps: Steps } | null {
+): Pick<Flow, 'starts' | 'steps' | 'handlers'> | null {
   const { children } = source.graph;
   const isSupported = checkSupported(source, process, {
     children: SCOPE_CHILDREN,
@@ -73,10 +74,32 @@ export function readProcessSteps(
     const message = `startEvent ${shown(bare.id.text)} waits for nothing and stands beside others, but in a flow it is the only one; remove it, or the others`;
     refuse(source, drafts.find(({ id }) => id === bare.id.text)?.element ?? process, message);
   }
-  const steps = readSteps(source, drafts, children, 'end');
-  return !isSupported || steps === null || starts.length < drafts.length || drafts.length === 0
-    ? null
-    : { starts, steps };
+  const steps = readSteps(source, drafts, withoutEventSubProcesses(source, children), 'end');
+  const handlers = readEventSubProcesses(source, children);
+  if (!isSupported || steps === null || handlers === null) return null;
+  if (starts.length < drafts.length || drafts.length === 0) return null;
+  return { starts, steps, ...(handlers.length > 0 && { handlers }) };
+}
+
+function withoutEventSubProcesses({ graph }: BpmnSource, children: readonly string[]): readonly string[] {
+  return children.filter((id) => graph.nodes.get(id)?.isEventSubProcess !== true);
+}
+
+/** Converts the event sub-processes of a process, or of a sub-process that becomes a `try`. */
+function readEventSubProcesses(source: BpmnSource, children: readonly string[]): readonly Handler[] | null {
+  const drafts = childrenOf(source.graph, children).filter(({ isEventSubProcess }) => isEventSubProcess);
+  const handlers = drafts.flatMap((draft) => {
+    const [start] = startEventsOf(source.graph, draft.children);
+    const head = start === undefined ? null : readInnerHandler(source, draft, start);
+    if (start === undefined || head === null) return [];
+    const isSupported = checkSupported(source, draft.element, {
+      children: SCOPE_CHILDREN,
+      q: { exclusive: [] },
+    });
+    const steps = readSteps(source, [start], draft.children, `${start.id}-end`);
+    return isSupported && steps !== null ? [{ ...head, steps: withoutPathEnd(steps) }] : [];
+  });
+  return handlers.length < drafts.length ? null : handlers;
 }
 
 /** Converts a scope's nodes to steps. Unreachable nodes are read too, so that all problems are reported together. */
@@ -143,27 +166,30 @@ function checkBorder(
   return boundaryEventIds.length === 0 && !isForCompensation;
 }
 
-/** Converts a sub-process to a step. Its handlers are added later, when the paths are walked. */
+/** Converts a sub-process to a step. Its boundary events are added later, when the paths are walked. */
 function readPart(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element, id } = draft;
   if (draft.isEventSubProcess) {
     const message = `${label(element)} is begun by an event; make it a boundary event of a sub-process around what it watches`;
     return refuse(source, element, message);
   }
-  const steps = readInside(source, draft, LOOPS);
   const head = headOf(source, draft);
   const [loop] = LOOPS.flatMap((name) => bpmnChildren(element, name));
   if (loop !== undefined) {
+    const steps = readInside(source, draft, LOOPS);
     const rest =
       loop.localName === 'standardLoopCharacteristics'
         ? readRepeat(source, loop)
         : readForEach(source, element, loop);
     return steps === null || rest === null ? null : { ...head, ...rest, steps };
   }
-  if (steps === null) return null;
-  const branches = draft.boundaryEventIds.length === 0 ? branchesOfAny(id, steps) : null;
+  const children = withoutEventSubProcesses(source, draft.children);
+  const steps = readInside(source, { ...draft, children }, []);
+  const handlers = readEventSubProcesses(source, draft.children);
+  if (steps === null || handlers === null) return null;
+  const branches = draft.boundaryEventIds.length + handlers.length === 0 ? branchesOfAny(id, steps) : null;
   return branches === null
-    ? { ...head, verb: 'try', steps, handlers: [], compensation: null }
+    ? { ...head, verb: 'try', steps, handlers, compensation: null }
     : { ...head, verb: 'parallel', until: 'any', branches };
 }
 

@@ -21,7 +21,7 @@ export interface ReadNodes {
   readonly handlers: ReadonlyMap<string, HandlerHead | null>;
   /** For each compensation boundary event, this has the steps of the sub-process that undoes its activity. */
   readonly compensations: ReadonlyMap<string, NonNullable<TryStep['compensation']> | null>;
-  /** Sub-processes that sequence flows lead to, as steps without handlers. */
+  /** Sub-processes that sequence flows lead to, as steps without their boundary events. */
   readonly parts: ReadonlyMap<string, Step | null>;
 }
 
