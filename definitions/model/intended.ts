@@ -23,11 +23,12 @@ const MARKED_CODES = [
   'SUTRA.LINT.ZONE_ABBREVIATED',
 ];
 
-/** The last five need no mark: a channel declares its effect, a variable what it shows, and a table or template can be rewritten to do the same. */
+/** The last six need no mark: a channel declares its effect, a wait its queue, a variable what it shows, and a table or template can be rewritten to do the same. */
 const PROOF_CODES: readonly string[] = [
   ...MARKED_CODES,
   'SUTRA.LINT.EFFECT_NOT_DECLARED',
   'SUTRA.LINT.NUMBER_MISREAD',
+  'SUTRA.LINT.QUEUE_NOT_DECLARED',
   'SUTRA.LINT.RULE_NEVER_MATCHES',
   'SUTRA.LINT.SECRET_CANNOT_BE_HIDDEN',
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN',

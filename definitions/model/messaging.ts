@@ -31,6 +31,8 @@ export interface SourceDefinition {
    * is absent, it takes one message that came before the instance first waited for that channel and key.
    */
   readonly queue?: boolean;
+  /** The file does not say `queue`, but relies on its channel's buffer. Only a stored package may. */
+  readonly isQueueImplied?: true;
   readonly rules?: MessageRules;
   readonly place: Place;
 }

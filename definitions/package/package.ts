@@ -33,6 +33,7 @@ import { readCodecFolders } from './codec-folders.ts';
 import { decisionsOf, formsOf, modelCompiler } from './compile-parts.ts';
 import { checkFlows } from './compile/check-flows.ts';
 import type { BpmnOptions } from './compile/compile-bpmn.ts';
+import { implyQueues } from './compile/implied-queues.ts';
 import { linkCalls } from './compile/link-calls.ts';
 import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
@@ -145,6 +146,7 @@ function* compileFiles(files: readonly PackageFile[], options: CompileOptions): 
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, reading.channels, found);
   keepQueries(processes, reading.channels);
+  implyQueues(processes, reading.channels);
   const implicit = withImplicitChannels(reading, found, processes, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));

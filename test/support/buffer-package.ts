@@ -16,7 +16,7 @@ const begin = (channel: string, alias = ''): string => start(channel, alias, 'me
 
 /** Collects the `n` of `wanted` payments, in the order in which it receives them. */
 const collect = `${begin('collect')}
-<scriptTask id="init"><script>{ seen: [] }</script></scriptTask>${receive('wait', 'payments')}
+<scriptTask id="init"><script>{ seen: [] }</script></scriptTask>${receive('wait', 'payments', 'queue="true"')}
 <scriptTask id="note"><script>{ seen: append(seen, got.n) }</script></scriptTask>
 <exclusiveGateway id="enough" default="enough-to-wait"/>${END}
 ${flows('start -> init', 'init -> wait', 'wait -> note', 'note -> enough', 'enough -> wait')}
@@ -30,7 +30,7 @@ const processes = {
   hasty: `${begin('hasty')}${receive('wait', 'brief')}${END}${flows('start -> wait', 'wait -> end')}`,
   typed: `${begin('typed')}${receive('wait', 'payments', 'messageTypeValue="refund"')}${END}${flows('start -> wait', 'wait -> end')}`,
   each: `${begin('each')}<subProcess id="all"><multiInstanceLoopCharacteristics><extensionElements>
-<q:loop collection="refs" item="ref"/></extensionElements></multiInstanceLoopCharacteristics>${receive('wait', 'payments')}</subProcess>${END}${flows('start -> all', 'all -> end')}`,
+<q:loop collection="refs" item="ref"/></extensionElements></multiInstanceLoopCharacteristics>${receive('wait', 'payments', 'queue="true"')}</subProcess>${END}${flows('start -> all', 'all -> end')}`,
   echo: `${begin('echo')}<sendTask id="ask"><extensionElements><q:send channel="questions"/></extensionElements></sendTask>${call('work', 'work')}
 <receiveTask id="wait"><extensionElements><q:source channel="payments" name="got"/></extensionElements></receiveTask>${END}${flows('start -> ask', 'ask -> work', 'work -> wait', 'wait -> end')}`,
   batch: `${begin('batch', '<q:alias name="batch" expression="payload.ref" unique="true" onConflict="correlate"/>')}${call('work', 'work')}

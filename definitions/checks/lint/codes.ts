@@ -104,8 +104,8 @@ export const lintCodes = {
     'Correct the code or remove the handler. If a worker throws the code, add it to `errors` of the channel’s `task`.',
   ),
   'SUTRA.LINT.ERROR_NOT_CAUGHT': mistake(
-    'No handler catches an error, although one around it names a similar code. The error fails the instance.',
-    'Give the error and its handler the same code.',
+    'No handler catches an error, although its channel declares it, or a handler around it names a similar code. The error fails the instance.',
+    'Catch the error, or give it and its handler the same code.',
   ),
   'SUTRA.LINT.COMPENSATION_EMPTY': mistake(
     'A request for compensation can never undo anything: no work with compensation that it reaches has finished by then.',
@@ -223,8 +223,12 @@ export const lintCodes = {
     'An expression reads a transient variable after a wait, which has dropped its value.',
     'Read it before the wait, or do not make it transient.',
   ),
+  'SUTRA.LINT.QUEUE_NOT_DECLARED': mistake(
+    'A wait in a loop is on a channel with a `buffer`, and does not say whether it takes the messages that came between two rounds.',
+    'Write `queue: true` for a stream, such as the items of a cart. Write `queue: false`, or remove the `buffer`, if a second click must not count for the next round.',
+  ),
   'SUTRA.LINT.BUFFER_UNUSED': mistake(
-    'A channel has a `buffer`, but no model waits for a message on it, so nothing is ever buffered.',
+    'A channel has a `buffer`, but no wait takes an early message from it, so nothing is ever buffered.',
     'Put `buffer` on the channel that the instances wait on, or remove it.',
   ),
   'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': mistake(

@@ -9,6 +9,7 @@ import { asAdvice } from '../../advice.ts';
  * A worker may throw any code unless its channel declares `errors`. So may a process of another package.
  */
 import { hasOwnUndoSteps } from '../../model/calls/undoable-calls.ts';
+import { askedAt } from '../../model/channel-uses.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { nodesOf } from '../../model/paths.ts';
@@ -23,6 +24,8 @@ interface Thrown {
   readonly thrower: FlowNode;
   /** The error has passed handlers for these codes. */
   readonly passed: readonly string[];
+  /** The channel of the call lists the code under `errors`. */
+  readonly isDeclared?: boolean;
 }
 
 /** A handler with a null code catches any. */
@@ -36,16 +39,26 @@ export const checkErrorCodes: LintCheck = (model) => {
   const uncaught = [...model.processes.values()].map(
     (process) => [process, errors.leaving(process)] as const,
   );
-  const nearMisses = uncaught
+  const missed = uncaught
     .flatMap(([process, thrown]) => (errors.calledProcesses.has(process) ? [] : thrown))
-    .flatMap(({ code, thrower, passed }) => {
-      const near = code === null ? null : nearestName(code, passed);
-      if (code === null || near === null) return [];
-      const message = `No handler catches the error ${quoteText(code)} of ${labelOf(thrower)}; if the handler for ${quoteText(near)} is meant, give both the same code`;
-      return [warning('SUTRA.LINT.ERROR_NOT_CAUGHT', thrower.place, message)];
-    });
-  return [...errors.findings.values(), ...new Map(nearMisses.map((each) => [each.message, each])).values()];
+    .flatMap((thrown) => uncaughtFinding(thrown) ?? []);
+  const byPlace = new Map(missed.map((each) => [`${each.place.file ?? ''} ${each.message}`, each]));
+  return [...errors.findings.values(), ...byPlace.values()];
 };
+
+function uncaughtFinding({ code, thrower, passed, isDeclared }: Thrown): Finding | null {
+  if (code === null) return null;
+  const uncaught = `No handler catches the error ${quoteText(code)} of ${labelOf(thrower)}`;
+  const near = nearestName(code, passed);
+  if (near !== null) {
+    const message = `${uncaught}; if the handler for ${quoteText(near)} is meant, give both the same code`;
+    return warning('SUTRA.LINT.ERROR_NOT_CAUGHT', thrower.place, message);
+  }
+  if (isDeclared !== true) return null;
+  // This is only advice, because a worker may never report the code for this call's input.
+  const message = `${uncaught}, which its channel declares, so it would fail the instance; add a handler for it`;
+  return asAdvice(warning('SUTRA.LINT.ERROR_NOT_CAUGHT', thrower.place, message));
+}
 
 class ErrorFlow {
   readonly findings = new Map<FlowNode, Finding>();
@@ -130,7 +143,14 @@ class ErrorFlow {
   #ofNode(process: ProcessDefinition, node: FlowNode): readonly Thrown[] {
     const codes = [...this.#codesOf(node), errorOfLoop(node)].filter((code) => code !== undefined);
     if (this.#mayLackOutcome(process, node)) codes.push(OUTCOME_UNKNOWN);
-    const own = codes.map((code) => ({ code, thrower: node, passed: [] }));
+    const channel = process.rules.isOfOtherEngine ? null : askedAt(node);
+    const declared = channel === null ? [] : (this.#model.channels.get(channel)?.task?.errors ?? []);
+    const own = [
+      ...codes
+        .filter((code) => code === null || !declared.includes(code))
+        .map((code) => ({ code, thrower: node, passed: [] })),
+      ...declared.map((code) => ({ code, thrower: node, passed: [], isDeclared: true })),
+    ];
     if (node.kind === 'subProcess') return [...own, ...this.#ofScope(process, node.children)];
     if (node.kind !== 'callActivity') return own;
     const { called, binding } = node;

@@ -29,6 +29,7 @@ import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkPaths, checkProvenPaths } from '../paths/check-paths.ts';
 import { checkMeetingPaths } from '../paths/meeting-paths.ts';
 import { checkMissingEnds } from '../paths/missing-ends.ts';
+import { checkUndeclaredQueues } from '../paths/undeclared-queues.ts';
 import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
 import { checkPackageTables, provingTableSteps } from '../tables/check-tables.ts';
 import { PackageFacts } from '../types/package-facts.ts';
@@ -64,6 +65,7 @@ const provingProcessChecks: readonly ProcessCheck[] = [
   checkMeetingPaths,
   checkAbbreviatedZones,
   checkTransientVariables,
+  checkUndeclaredQueues,
 ];
 
 const provingPackageChecks: readonly LintCheck[] = [

@@ -1,4 +1,4 @@
-/** Reports channels with a `buffer` on which nothing waits. A start event takes its message at once, and needs no buffer. */
+/** Reports channels with a `buffer` that nothing takes from. A start takes its message at once, and a wait with `queue: false` none that came early. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { messageWaitsOf } from '../../model/channel-uses.ts';
 import { messageTriggersOf } from '../../model/model.ts';
@@ -9,7 +9,8 @@ export const checkUnusedBuffers: LintCheck = ({ channels, processes }) => {
   for (const process of processes.values()) {
     const starts = new Set(messageWaitsOf(process).flatMap(({ node, isStart }) => (isStart ? [node] : [])));
     for (const node of process.nodes.values()) {
-      if (!starts.has(node)) for (const { source } of messageTriggersOf(node)) waitedOn.add(source.channel);
+      for (const { source } of starts.has(node) ? [] : messageTriggersOf(node))
+        if (source.queue !== false) waitedOn.add(source.channel);
       // A call that has an alias can be answered early, on its own channel.
       const isCall = node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
       if (isCall && node.implementation.kind === 'channel') waitedOn.add(node.implementation.channel);
@@ -21,7 +22,7 @@ export const checkUnusedBuffers: LintCheck = ({ channels, processes }) => {
       warning(
         'SUTRA.LINT.BUFFER_UNUSED',
         place,
-        `No model waits for a message on channel ${quoteText(name)}, so its buffer is never used; remove it`,
+        `No wait takes an early message on channel ${quoteText(name)}, so its buffer is never used; remove it`,
       ),
     );
 };

@@ -177,7 +177,7 @@ export const channelFields = {
     'With `false`, errors, progress and published values are shown even if the request held a secret.',
   ),
   task: only({ transports: ['pull'] }, task, 'the task options.'),
-  buffer: only(receiver, buffer, 'how long to keep a message that comes early.'),
+  buffer: only(receiver, buffer, 'how long to keep a message that comes before any instance holds its key.'),
   'max-concurrent-instances': only(receiver, instanceLimit, 'a limit on the instances that it starts.'),
   'dead-letters': only(
     { ...remote, role: 'receiving' },

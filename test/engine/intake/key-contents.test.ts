@@ -398,7 +398,11 @@ for (const target of testDatabases()) {
       awaited: ['early', true, `${start}, ${wait}`],
       cleared: ['pay', false, `${start}, { set: { got: =null } }`],
       merged: ['pay', false, '{ start: pay, merge: true }, { set: { card: =null } }'],
-      looped: ['early', false, `${start}, { repeat: { while: =true }, steps: [${wait}] }`],
+      looped: [
+        'early',
+        false,
+        `${start}, { repeat: { while: =true }, steps: [${wait.replace('wait: early', '$&, queue: true')}] }`,
+      ],
       deleted: ['pay', false, start, 'retention: { pay: PT1H }'],
     }))
       it(`compares a sensitive value only if its instance keeps it as long as its key: ${tenant}`, async () => {

@@ -69,6 +69,7 @@ steps:
           - channel: follow-ups
             variable: message
             alias: { chat: =message.chatId }
+            queue: true # A user may write again while the agent thinks.
           - timer: P1D
             steps:
               - end: abandoned

@@ -27,6 +27,8 @@ const UNKNOWN = 'SUTRA.CALL.OUTCOME_UNKNOWN';
 const undoable = (more) => `{ call: charge, ${more} compensate: [{ call: any }] }`;
 const undone = (step, code = '') => `{ try: [${step}], on-error: { ${code} steps: [{ compensate: all }] } }`;
 
+const isUncaughtAdvice = ({ code, isAdvice }) => code === 'SUTRA.LINT.ERROR_NOT_CAUGHT' && isAdvice === true;
+
 for (const [name, steps, expected] of [
   ['a declared code', tried('{ call: charge }', 'DECLINED'), []],
   ['a code that the channel does not declare', tried('{ call: charge }', 'EXPIRED'), ['ERROR_NEVER_THROWN']],
@@ -104,6 +106,7 @@ for (const [name, steps, expected] of [
   test(`lint says ${expected.join(' and ') || 'nothing'} of ${name}`, () => {
     assert.deepEqual(
       lint(steps)
+        .filter((finding) => !isUncaughtAdvice(finding))
         .map(({ code }) => code.replace('SUTRA.LINT.', ''))
         .sort(),
       expected.toSorted(),
@@ -120,6 +123,39 @@ test('a finding about an error code names the near miss, and is no mere advice',
     [false, false],
   );
 });
+
+for (const [name, steps, options, expected] of [
+  ['a call without a handler', '{ call: charge }', {}, ['DECLINED']],
+  [
+    'a call that is repeated as a whole',
+    '{ call: charge, timeout: P1D, retry: { max-attempts: 2 } }',
+    {},
+    ['DECLINED'],
+  ],
+  [
+    'a handler for only one code',
+    tried('{ call: charge }', 'DECLINED'),
+    { errors: '[DECLINED, FRAUD]' },
+    ['FRAUD'],
+  ],
+  ['a called flow', '{ flow: stock }', { called: '[{ call: charge }]' }, ['DECLINED']],
+  [
+    'a called flow whose caller catches it',
+    tried('{ flow: stock }', 'DECLINED'),
+    { called: '[{ call: charge }]' },
+    [],
+  ],
+  ['a handler for the code', tried('{ call: charge }', 'DECLINED'), {}, []],
+  ['a handler for any code', tried('{ call: charge }'), {}, []],
+  ['a channel that declares none', '{ call: any }, { call: keyed }', {}, []],
+]) {
+  test(`lint names ${expected.join() || 'nothing'} as declared and uncaught for ${name}`, () => {
+    const codes = lint(steps, options)
+      .filter(isUncaughtAdvice)
+      .map(({ message }) => /the error "(\w+)" of step .*, which its channel declares/.exec(message)?.[1]);
+    assert.deepEqual(codes, expected);
+  });
+}
 
 test('errors of a channel must be a list of codes', () => {
   for (const errors of ['DECLINED', '[404]', '[""]', '{ a: b }'])

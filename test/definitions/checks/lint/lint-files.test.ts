@@ -61,6 +61,7 @@ ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 
 const channels = `  - { name: orders, transport: http, bind: 'POST /channels/orders', payload-cap-bytes: 2000 }
   - { name: others, transport: http, bind: 'POST /channels/others' }
   - { name: third, transport: http, bind: 'POST /channels/third', buffer: PT1H }
+  - { name: fourth, transport: http, bind: 'POST /channels/fourth', buffer: PT1H }
   - { name: unused, transport: http, bind: 'POST /channels/unused' }
   - { name: xml, transport: http, bind: 'POST /channels/xml', codec: xml, schema: meta }
   - { name: near, transport: local }
@@ -111,6 +112,7 @@ steps:
     'rules/open.dmn': tableFile(['> 1, < 5|"P5M"']).replaceAll('"d"', '"open"'),
     'flows/stale.yaml': `inputs: { m: number, sum: number }
 steps: [{ repeat: { at-most: 9 }, steps: [{ set: { sum: =sum + m } }, { wait: [{ channel: others, variable: m }, { timer: P1D }] }] }]`,
+    'flows/rounds.yaml': 'steps: [{ repeat: { at-most: 2 }, steps: [{ wait: fourth }] }]',
     'flows/swapped.yaml': `inputs: { by: string }
 steps: [{ choose: [{ when: =by = "a", steps: [{ call: work, id: b }] }, { when: =by = "b", steps: [{ call: work, id: a }] }] }]`,
     'flows/undone.yaml':

@@ -45,6 +45,24 @@ for (const edit of [
   remedy('buffer is never used; remove it', waiting('http', '', `http${BUFFER}`), edit, calls(deliver, 'a'));
 }
 
+const LOOPED = flow(
+  `{ start: in, variable: o }, { repeat: { at-most: 2 }, steps: [{ wait: later${KEY} }, { call: a }] }`,
+  {
+    channels: ['{ name: in, transport: http }', `{ name: later, transport: http${BUFFER} }`],
+  },
+);
+const queues = (expected) => (p) =>
+  assert.equal(p.process.nodes.get('wait-later').triggers[0].source.queue, expected);
+remedy('write queue: true', LOOPED, ['wait: later', '$&, queue: true'], queues(true));
+remedy('or queue: false', LOOPED, ['wait: later', '$&, queue: false', BUFFER, ''], queues(false));
+
+remedy(
+  'add a handler for it',
+  flow('{ call: a }', { channels: ['{ name: a, transport: pull, task: { errors: [DECLINED] } }'] }),
+  ['{ call: a }', '{ try: [$&], on-error: { code: DECLINED, steps: [{ end: declined }] } }'],
+  (p) => assert.equal(start(p).fail('call-a', 'DECLINED').status, 'completed'),
+);
+
 const SPARE = '{ name: spare, transport: pull }';
 const spare = flow('{ call: a }', { channels: [SPARE] });
 remedy('call it, or remove it', spare, [SPARE, ''], calls(start, 'a'));
@@ -172,6 +190,7 @@ remedy(
   }),
   ['LATE', 'LATE, DECLINED'],
   calls((p) => start(p).fail('call-a', 'DECLINED'), 'a handle'),
+  { accepted: 'SUTRA.LINT.ERROR_NOT_CAUGHT' },
 );
 
 const onceByDefault = flow('{ call: a }', {
