@@ -148,7 +148,7 @@ for (const [name, steps, options, expected] of [
   ['a handler for the code', tried('{ call: charge }', 'DECLINED'), {}, []],
   ['a handler for any code', tried('{ call: charge }'), {}, []],
   ['a channel that declares none', '{ call: any }, { call: keyed }', {}, []],
-]) {
+] as const) {
   test(`lint names ${expected.join() || 'nothing'} as declared and uncaught for ${name}`, () => {
     const codes = lint(steps, options)
       .filter(isUncaughtAdvice)
