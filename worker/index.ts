@@ -54,6 +54,13 @@ export {
   type InstanceListOptions,
   type ListedInstance,
 } from './client/list-instances.ts';
+export {
+  pauseInstance,
+  resumeInstance,
+  type PauseOptions,
+  type ResumedInstance,
+  type ResumeOptions,
+} from './client/pause-instances.ts';
 export { cancelWaitingJob, moveWaitingJob } from './client/waiting-jobs.ts';
 export {
   pauseSchedule,

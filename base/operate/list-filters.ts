@@ -110,6 +110,7 @@ export const instances = {
     'Only in this status.',
   ),
   stuck: filter('flag', 'Stuck', '--stuck', 'Only with an open incident.'),
+  paused: filter('flag', 'Paused', '--paused', 'Only those that an operator has paused.'),
   processId,
   deploymentId,
   tenant,

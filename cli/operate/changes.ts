@@ -83,6 +83,8 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  retried ${String(retriedCount)} of its tasks and deliveries${leftCount === 0 ? '' : left}`;
   }
   const status = (answer === null ? null : stringField(answer, 'status'))?.toLowerCase() ?? 'done';
+  // A paused instance keeps the status `running`, which would read as a contradiction.
+  if (result.done === 'paused' && status === 'running') return `${id}  paused`;
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }
 

@@ -47,10 +47,12 @@ function positionsText(instance: Row): string {
   return positions.map(exactNameOf).join(', ');
 }
 
-/** Returns the instance's status, or `stuck` for a running instance that has an incident. */
+/** Returns the instance's status, or `stuck` for a running instance that has an incident. It also says if it is paused. */
 export function instanceState(instance: Row): string {
   const status = shown(instance, 'status');
-  return status === 'running' && rowOf(instance, 'incident') !== null ? 'stuck' : status;
+  const state = status === 'running' && rowOf(instance, 'incident') !== null ? 'stuck' : status;
+  if (stringField(instance, 'pausedAt') === null) return state;
+  return state === 'running' ? 'paused' : `${state}, paused`;
 }
 
 function failureField(row: Row, name: string): string {

@@ -12,6 +12,7 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { nouns } from './nouns.ts';
 import { operationCommands } from './operations/commands.ts';
+import { pauseCommands } from './operations/pause-commands.ts';
 import { rerunCommand } from './operations/rerun-command.ts';
 import { retryCommand } from './operations/retry-command.ts';
 import { principalCommands } from './principal-commands.ts';
@@ -57,6 +58,7 @@ function operateCommands(): readonly Command[] {
     ...pauseTimerStartCommands(),
     migrateCommand(),
     retryCommand(),
+    ...pauseCommands(),
     rerunCommand(),
     ...repairCommands(),
     ...changeCommands(),

@@ -23,6 +23,8 @@ export const nouns: Readonly<Record<string, Noun>> = {
       'move',
       'migrate',
       'rerun',
+      'pause',
+      'resume',
       'cancel',
       'block',
       'erase',

@@ -31,19 +31,27 @@ export const STATUSES = [
   ['', 'All'],
   ['running', 'Running'],
   ['stuck', 'Stuck'],
+  ['paused', 'Paused'],
   ['failed', 'Failed'],
   ['completed', 'Completed'],
   ['terminated', 'Terminated'],
 ] as const;
 
-/** Turns a choice among `STATUSES` into a filter. The API has no status `stuck`, but a flag. */
+/** Turns a choice among `STATUSES` into a filter. The API has flags for `stuck` and `paused`, which are no statuses. */
 export function stateFilter(choice: string | undefined): Query {
-  return choice === 'stuck' ? { status: undefined, stuck: 'true' } : { status: choice };
+  return choice === 'stuck' || choice === 'paused'
+    ? { status: undefined, [choice]: 'true' }
+    : { status: choice };
 }
 
-export function InstanceStatus({ status, incident }: Pick<Instance, 'status' | 'incident'>) {
-  if (incident === null) return <Status value={status} />;
-  return <Status value={status === 'running' ? 'stuck' : status} tone="bad" />;
+export function InstanceStatus({
+  status,
+  incident,
+  pausedAt,
+}: Pick<Instance, 'status' | 'incident' | 'pausedAt'>) {
+  if (incident === null) return <Status value={pausedAt === undefined ? status : 'paused'} />;
+  const state = status === 'running' ? 'stuck' : status;
+  return <Status value={pausedAt === undefined ? state : `${state}, paused`} tone="bad" />;
 }
 
 const OWN_FILTERS = ['value', 'variable', 'status', 'processId', 'createdAfter', 'createdBefore'];

@@ -20,6 +20,8 @@ export const ACTION_LABELS = {
   migrate: 'Migrate',
   move: 'Move',
   rerun: 'Rerun',
+  pause: 'Pause',
+  resume: 'Resume',
 } as const;
 export type ActionName = keyof typeof ACTION_LABELS;
 

@@ -15,6 +15,7 @@ import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { navigate } from '../shell/location.ts';
 import { CancelChoice, cancelEffect, cancelFields } from './instance/cancel-choice.tsx';
+import { PAUSE_EFFECT } from './instance/pause.tsx';
 import { useRerunChoice } from './instance/rerun.tsx';
 import { fittingCount, OperationCheck } from './operation-check.tsx';
 import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
@@ -26,6 +27,8 @@ const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
   migrate:
     'Each instance goes on with the other version. One that does not fit it, or may come to harm, stays as it is.',
   rerun: `Each ended instance gets one copy on the active version. Copies are left out unless they are ticked and included. ${RERUN_NOTES.join(' ')}`,
+  pause: `Each instance stands still until it is resumed. ${PAUSE_EFFECT}`,
+  resume: 'Each paused instance takes its kept results first, then what has become due, oldest first.',
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
 
@@ -49,7 +52,7 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
     typeof fields === 'string'
       ? null
       : { action, filter, onlyApplicable: true, ...fields, ...acceptance.fields };
-  const check = action === 'retry' ? undefined : CHECKED_COUNT;
+  const check = action === 'retry' || action === 'pause' ? undefined : CHECKED_COUNT;
   const { data, error } = useLoad(
     request && JSON.stringify(request),
     () => post<OperationDryRun>('/sutra/operations', { ...request, dryRun: true, check }),
@@ -104,7 +107,7 @@ export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentI
   if (!canWrite || (haveEnded && !canOperate)) return null;
   const isTicked = Boolean(filter['ids']);
   const granted: readonly ActionName[] = canOperate
-    ? ['retry', 'migrate', 'move', 'cancel', 'rerun']
+    ? ['retry', 'migrate', 'move', 'pause', 'resume', 'cancel', 'rerun']
     : ['cancel'];
   const actions: readonly ActionName[] = haveEnded ? ['rerun'] : granted;
   return (
@@ -148,6 +151,8 @@ function Choice(
   const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
   const forms: Record<ActionName, ActionForm> = {
     retry: {},
+    pause: {},
+    resume: {},
     rerun: rerun.fields.includeUntil === undefined ? { ...rerun, fields: UNCONFIRMED } : rerun,
     cancel: {
       fields: cancelFields(abandons),

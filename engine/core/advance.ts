@@ -21,6 +21,7 @@ import {
   refusal,
   retry,
   signalInstance,
+  type StimulusOf,
 } from './apply-stimulus.ts';
 import {
   blockInstance,
@@ -34,6 +35,7 @@ import {
 import { readStoredDoubts, WAKE_UP_ID } from './calls/stored-doubts.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
+import { isHalted } from './halt.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
 import { beginSeries } from './keys/places.ts';
 import { resolveCall, takeLateReport, wakeUp } from './late-reports.ts';
@@ -41,6 +43,7 @@ import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
+import { pauseInstance, resumeInstance, withinPause } from './pause.ts';
 import { hasReachedLimit, longLoopsIn } from './semantics/loop-pacing.ts';
 import { setCallVariables, setVariables } from './set-variables.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
@@ -127,11 +130,11 @@ function apply(
     readStoredDoubts(step);
     const keyed = withStoredKey(step, stimulus);
     step.stimulus = keyed;
-    const held =
-      resolutionRefusal(step, keyed) ?? (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
+    const held = resolutionRefusal(step, keyed) ?? (isHalted(snapshot) ? meetBarrier(step, keyed) : null);
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
+  if (snapshot.pause !== undefined) return stimulus.kind === 'resume' ? result : withinPause(result);
   // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.
   const isRepair = REPAIRS.has(stimulus.kind);
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
@@ -180,6 +183,23 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return setCallVariables(step, stimulus);
     case 'resolveCall':
       return resolveCall(step, stimulus);
+    default:
+      return applyCommand(step, stimulus);
+  }
+}
+
+/** Applies an operator's command that concerns the instance as a whole. */
+function applyCommand(
+  step: Step,
+  stimulus: StimulusOf<
+    'pause' | 'resume' | 'retry' | 'move' | 'modify' | 'migrate' | 'cancelCall' | 'cancel'
+  >,
+): AdvanceResult {
+  switch (stimulus.kind) {
+    case 'pause':
+      return pauseInstance(step, stimulus);
+    case 'resume':
+      return resumeInstance(step);
     case 'retry':
       return retry(step);
     case 'move':

@@ -14,6 +14,7 @@ import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './da
 import { assignAll } from './data/scope-variables.ts';
 import { placesOfAnswer } from './data/take-answer.ts';
 import { attempt, runToQuiescence } from './execute.ts';
+import { INSTANCE_PAUSED, isHalted } from './halt.ts';
 import { keepCallFailure, takeKeptFailure } from './kept-failures.ts';
 import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage, type Admission } from './messages/admit-message.ts';
@@ -54,7 +55,7 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 
 /** Runs all tokens until they wait or end, and returns the new snapshot and the effects. */
 export function run(step: Step, isFresh = false): AdvanceResult {
-  if (step.isRepairing) takeKeptOutcomes(step, [...step.waits.values()], isFresh);
+  if (step.isRepairing && step.pause === undefined) takeKeptOutcomes(step, [...step.waits.values()], isFresh);
   else runToQuiescence(step, isFresh);
   raiseUndoIncidents(step);
   settleDroppedWork(step);
@@ -65,7 +66,7 @@ export function run(step: Step, isFresh = false): AdvanceResult {
 }
 
 /**
- * Applies the call outcomes that arrived while the instance was failed: first results, then BPMN errors, each in order of
+ * Applies the call outcomes that arrived while the instance was halted: first results, then BPMN errors, each in order of
  * arrival. An error may interrupt other calls, whose finished work must have completed by then to be compensated.
  */
 export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: boolean): void {
@@ -133,7 +134,7 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
     return refusal('SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING', text);
   }
   // After a repair the instance may wait for this message, unless the message has only the key of a call that has ended.
-  if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
+  if (isHalted(before) && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
   const refused = admit(step, wait, stimulus.message);
@@ -156,7 +157,7 @@ function receivePublication(
     waits.set(step.scopeOf(wait).graph.process.id, wait);
   }
   if (waits.size === 0) return notWaitingRefusal(before, stimulus.channel);
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   for (const [processId, wait] of waits) {
     // Delivering the message to an earlier wait may have interrupted this wait.
     if (!step.waits.has(wait.id)) continue;
@@ -236,7 +237,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
     step.requireParts();
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no timer ${waitId}`);
   }
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   step.historyOf(step.scopeOf(wait), 'timerFired', wait.elementId, { purpose: wait.purpose });
   if (wait.purpose === 'event') timerOccurs(step, wait);
   else if (wait.purpose === 'loop') resumeLoop(step, tokenOf(step, wait), wait);
@@ -256,7 +257,7 @@ export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>):
 /** Judges a call whose last attempt has ended without a result. Its request sets a timer with the id of the call's wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: WaitOf<'call'>): AdvanceResult {
   const { before } = step;
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   const token = tokenOf(step, wait);
   attempt(step, token, () => {
     if (wait.isOverdue === true) timeOutCall(step, token, taskAt(token));
@@ -306,7 +307,7 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   const { before } = step;
   const wait = findCall(step, stimulus.key);
   if (wait === undefined) return callGone(step);
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   takeCallError(step, wait, stimulus);
   return run(step);
 }
@@ -345,13 +346,13 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (!('retry' in node) || node.retry === null || keepsKey) {
     const handled = handlerCodeOf(step, token, wait, stimulus);
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
-    if (before.status === 'failed') return whileFailed(step, wait, stimulus, handled);
+    if (isHalted(before)) return whileFailed(step, wait, stimulus, handled);
     attempt(step, token, () => {
       failTerminalRequest(step, token, handled, failure);
     });
     return run(step);
   }
-  if (before.status === 'failed') return whileFailed(step, wait, stimulus, null);
+  if (isHalted(before)) return whileFailed(step, wait, stimulus, null);
   attempt(step, token, () => {
     failAttempt(step, token, node, { ...failure, minDelayMs, uncaughtAs: 'SUTRA.CALL.FAILED' });
   });
@@ -376,7 +377,7 @@ function whileFailed(
   failure: StimulusOf<'callFailed'>,
   handledCode: string | null,
 ): AdvanceResult {
-  if (failure.isKept !== true) return failedRefusal(step.before);
+  if (failure.isKept !== true && step.pause === undefined) return failedRefusal(step.before);
   keepCallFailure(step, tokenOf(step, wait), wait, failure, handledCode);
   return step.finish();
 }
@@ -390,7 +391,7 @@ export function signalInstance(step: Step, { name, payload, secrets }: StimulusO
       `instance ${before.instanceId} does not wait for the signal ${name}`,
     );
   }
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   markSignalWaits(step, waits, payload, secrets);
   const isOrdinary = (wait: Wait): boolean => !step.scopeOf(wait).graph.rules.runsDepthFirst;
   const depthFirst = waits.filter((wait) => !isOrdinary(wait));
@@ -429,7 +430,7 @@ export function launchActivity(step: Step, stimulus: StimulusOf<'launchActivity'
     const text = `${open.scope.elementId} has no activity ${activityId} that can be launched`;
     return refusal('SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE', text);
   }
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   if (open.variant.isSequential && open.scope.tokens.size > 0) {
     return refusal('SUTRA.CORE.AD_HOC_BUSY', `${open.scope.elementId} runs one activity at a time`, true);
   }
@@ -443,7 +444,7 @@ export function completeAdHoc(step: Step, { tokenId }: StimulusOf<'completeAdHoc
   const { before } = step;
   const open = openAdHoc(step, tokenId);
   if (open === null) return adHocGone(before, tokenId);
-  if (before.status === 'failed') return failedRefusal(before);
+  if (isHalted(before)) return failedRefusal(before);
   if (open.scope.tokens.size > 0 && !open.variant.cancelsRemaining) {
     return refusal('SUTRA.CORE.AD_HOC_BUSY', `activities of ${open.scope.elementId} are still running`, true);
   }
@@ -514,7 +515,10 @@ export function calledInstanceGone(step: Step, callId: number): AdvanceResult {
   return refusal('SUTRA.CORE.INSTANCE_ENDED', `the called instance ${id} has ended`);
 }
 
-export function failedRefusal({ instanceId, failure }: Snapshot): AdvanceResult {
+/** Refuses a stimulus that a failed or paused instance may take later. */
+export function failedRefusal({ instanceId, failure, pause }: Snapshot): AdvanceResult {
+  if (pause !== undefined)
+    return refusal(INSTANCE_PAUSED, `instance ${instanceId} is paused and must be resumed first`, true);
   const text = `instance ${instanceId} has failed${failure === null ? '' : ` with ${failure.code}`} and must be repaired first`;
   return refusal('SUTRA.INBOUND.INSTANCE_FAILED', text, true);
 }

@@ -1,11 +1,12 @@
 /**
- * The barrier: nothing in a failed instance moves on, and no finished work is lost meanwhile. Only a deadline around the failed
- * token gets past it (meet-deadline.ts).
+ * The barrier: nothing in a failed or paused instance moves on, and no finished work is lost meanwhile. Only a deadline around the
+ * failed token gets past it (meet-deadline.ts), unless the instance is paused (pause.ts).
  *
  * - A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
  *   its idempotency key.
  * - A failed instance keeps the outcome of a task or of an HTTP request in the call's wait. All kept outcomes are applied by the
  *   turn that removes the last failure, before any timer that became due meanwhile.
+ * - A paused instance keeps every answer to a call, however it comes, until it is resumed.
  * - Resuming one call leaves every other failure as it is.
  * - A blocked instance is failed permanently. It can only be abandoned.
  */
@@ -23,7 +24,7 @@ import {
 import { suspend, SUSPENDED, suspension } from './calls/awaited-outcomes.ts';
 import { callTarget } from './calls/call-target.ts';
 import { guardOf, requestOf } from './calls/guarded-calls.ts';
-import { findCall } from './data/correlation.ts';
+import { findCall, findWait } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
 import { startCall } from './semantics/call.ts';
 import { newIdempotencyKey } from './semantics/send.ts';
@@ -40,7 +41,7 @@ export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
 /** A blocked instance refuses these stimuli as any failed instance does, so a timer, signal or buffered message is not dropped. */
 const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', 'signal', 'callFailed']);
 
-/** Refuses or keeps a stimulus for a failed instance. Returns null if the stimulus is to be applied as usual. */
+/** Refuses or keeps a stimulus for a halted instance. Returns null if the stimulus is to be applied as usual. */
 export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | null {
   const { instanceId, failure } = step.before;
   if (failure?.code === BLOCKED) {
@@ -50,16 +51,31 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
     const command = `sutra instance cancel ${instanceId} --abandon`;
     return refusal(BLOCKED, `instance ${instanceId} is blocked, so it can only be abandoned: ${command}`);
   }
-  if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
-  const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
+  if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return null;
+  if (stimulus.heedsSuspension === true && step.pause?.isSuspension === true)
+    return failedRefusal(step.before);
+  const wait = callToKeep(step, stimulus);
   if (wait === undefined) return null;
   const admission = stimulus.kind === 'message' ? admissionOf(step, wait, stimulus.message) : null;
   if (admission?.kind === 'refused') return admission;
   if (wait.isSuspended !== true) step.historyOf(step.scopeOf(wait), 'outcomeKept', wait.elementId);
+  const { idempotencyKey, elementId } = wait;
+  // An answer that an alias has matched leaves its request open.
+  if (stimulus.key !== idempotencyKey)
+    step.effects.push({ kind: 'callWithdrawn', idempotencyKey, elementId });
   const { incident, ...answered } = wait;
   // The outcome is known from now on, although the flow takes it only after the repair.
   if (incident !== undefined) step.closeIncident(wait, tokenOf(step, wait));
   return release(step, { ...answered, kept: keptOutcome(stimulus, step.allocate()) });
+}
+
+/** Finds the call whose outcome the instance must keep. @throws NeedsParts */
+function callToKeep(step: Step, stimulus: StimulusOf<'message' | 'callError'>): WaitOf<'call'> | undefined {
+  if (stimulus.isKept === true) return stimulus.key === null ? undefined : findCall(step, stimulus.key);
+  if (step.pause === undefined || step.before.failure?.code === BLOCKED) return undefined;
+  if (stimulus.kind === 'message' && stimulus.processes !== undefined) return undefined;
+  const wait = stimulus.kind === 'message' ? findWait(step, stimulus) : findCall(step, stimulus.key);
+  return wait?.kind === 'call' && wait.kept === undefined ? wait : undefined;
 }
 
 function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: number): KeptOutcome {
@@ -98,7 +114,8 @@ export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenew
   endFailedAttempt(step, token, isDelivery === true ? undefined : {});
   // This continues a call that was allowed to start, so no interrupted call holds it.
   startCall(step, token, node, target, { attempt: 1, key: newIdempotencyKey(step, token, 'call') });
-  return wait.isSuspended === true ? resume(step, wait) : run(step);
+  if (wait.isSuspended === true) return resume(step, wait);
+  return step.pause === undefined ? run(step) : step.finish();
 }
 
 /** The new request has a new key, so the service could not tell it from a second one. @throws NeedsRequests */
@@ -140,14 +157,14 @@ function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'cal
   return wasSuspended === true ? resume(step, wait) : step.finish();
 }
 
-/** Follows the end of a call's suspension. The instance continues if it has no other failure. */
+/** Follows the end of a call's suspension. The instance continues if it has no other failure and is not paused. */
 function resume(step: Step, { elementId }: Wait): AdvanceResult {
   step.requireParts();
   step.history('resumed', elementId);
   // `keepOtherFailures` adds the remaining suspensions back to the list, after the failed tokens.
   const others = step.failures.filter(({ code }) => code !== SUSPENDED);
   step.failures.splice(0, step.failures.length, ...others);
-  if (keepOtherFailures(step) || others.length > 0) return step.finish();
+  if (keepOtherFailures(step) || others.length > 0 || step.pause !== undefined) return step.finish();
   step.isRepairing = true;
   return run(step, true);
 }

@@ -17,6 +17,8 @@ import { keepForCancellation, keepStoppedSteps } from './compensation/nested-com
 import { attachRunningUndo, detachRunningUndo } from './compensation/running-undo.ts';
 import { runLastWork } from './depth-first/cancelled-instance.ts';
 import { applyPostponed } from './depth-first/postponed.ts';
+import { isHalted } from './halt.ts';
+import { endPause } from './pause.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
 import { closeScope, endScope } from './semantics/token-flow.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -50,6 +52,7 @@ function compensateAndEnd(step: Step, reason: string): AdvanceResult {
   const { root } = step;
   const firstEffect = step.effects.length;
   root.isCancelling = true;
+  endPause(step);
   const running = detachRunningUndo(step);
   const left = leftByCancellation(step, 'compensates', () => {
     for (const token of root.tokens) {
@@ -71,7 +74,7 @@ function compensateAndEnd(step: Step, reason: string): AdvanceResult {
   else if (runner !== null) undoAfterwards(step, runner, records);
   else if (records.length > 0) undoAtEnd(step, root, records, 'terminated');
   else endScope(step, root, 'terminated');
-  // A running undo step may have been answered while the instance was failed.
-  step.isRepairing = runner !== null && step.before.status === 'failed';
+  // A running undo step may have been answered while the instance was halted.
+  step.isRepairing = runner !== null && isHalted(step.before);
   return run(step);
 }

@@ -1,6 +1,6 @@
 /**
- * Applies the stimuli that tell the outcome of an interrupted call. A failed instance takes them too, because a
- * worker's lock does not last until a repair.
+ * Applies the stimuli that tell the outcome of an interrupted call. A failed or paused instance takes them too, because a
+ * worker's lock does not last until it runs again.
  */
 import type { Value } from '../../definitions/data/values/value.ts';
 import { takesMessageType } from '../../definitions/model/message-types.ts';
@@ -28,6 +28,7 @@ import {
 } from './compensation/interrupted-calls.ts';
 import { findWait, shareAlias, sourceOf } from './data/correlation.ts';
 import { attempt } from './execute.ts';
+import { isHalted } from './halt.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { failUnanswered } from './semantics/call.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -55,7 +56,7 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
     takeLateResult(step, call, stimulus.message);
   } else if (stimulus.kind === 'callError') settleCall(step, call, 'failed');
   else checkRequest(step, call, stimulus);
-  return runUnlessFailed(step);
+  return runUnlessHalted(step);
 }
 
 function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolean {
@@ -103,7 +104,7 @@ export function resolveCall(
   }
   if (undo === null) {
     settleCall(step, call, 'failed');
-    return runUnlessFailed(step);
+    return runUnlessHalted(step);
   }
   if (call.lacksUndo === true) {
     const text = `no undo steps can run for ${call.elementId}; undo its effect at its target, or move the held token past the steps that would repeat it, then let it go`;
@@ -115,7 +116,7 @@ export function resolveCall(
     return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
   }
   settleCall(step, call, 'succeeded', result);
-  return runUnlessFailed(step);
+  return runUnlessHalted(step);
 }
 
 /** A result lets the flow go on. Without one the work was not done, and the call times out. @throws NeedsRequests */
@@ -129,7 +130,7 @@ function resolveWaitingCall(
     const text = `an attempt of ${elementId} is still running, and its report decides; if its worker hangs, stop that worker`;
     return refusal('SUTRA.CORE.CALL_NOT_RESOLVABLE', text);
   }
-  const isFailed = step.before.status === 'failed';
+  const standsStill = isHalted(step.before);
   if (done !== null) {
     const answer = {
       kind: 'message',
@@ -139,9 +140,9 @@ function resolveWaitingCall(
       message: messageOf(done.result),
       isKept: true,
     } as const;
-    return (isFailed ? meetBarrier(step, answer) : null) ?? receiveMessage(step, answer);
+    return (standsStill ? meetBarrier(step, answer) : null) ?? receiveMessage(step, answer);
   }
-  if (isFailed) return failedRefusal(step.before);
+  if (standsStill) return failedRefusal(step.before);
   const token = tokenOf(step, wait);
   attempt(step, token, () => failUnanswered(step, token, taskAt(token), wait, {}));
   return run(step);
@@ -150,7 +151,7 @@ function resolveWaitingCall(
 /** Stores the doubts that this turn has read, and undoes the late successes (calls/stored-doubts.ts). @throws NeedsParts */
 export function wakeUp(step: Step): AdvanceResult {
   step.requireParts();
-  if (step.interruptedCalls !== null || step.before.callsInDoubt !== undefined) return runUnlessFailed(step);
+  if (step.interruptedCalls !== null || step.before.callsInDoubt !== undefined) return runUnlessHalted(step);
   return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no call in doubt`);
 }
 
@@ -158,6 +159,6 @@ function messageOf(payload: Value): InboundMessage {
   return { payload, headers: {}, event: {}, messageType: null };
 }
 
-function runUnlessFailed(step: Step): AdvanceResult {
-  return step.before.status === 'failed' ? step.finish() : run(step);
+function runUnlessHalted(step: Step): AdvanceResult {
+  return isHalted(step.before) ? step.finish() : run(step);
 }

@@ -17,7 +17,8 @@ import type { Stimulus } from './state/stimulus.ts';
 
 /** Returns null unless the instance has failed and the stimulus is for one of its deadlines. @throws NeedsParts */
 export function meetDeadline(step: Step, stimulus: Stimulus): AdvanceResult | null {
-  const { failure } = step.before;
+  const { failure, pause } = step.before;
+  if (pause !== undefined) return null;
   const wait = failure === null ? undefined : waitFor(step, stimulus);
   if (failure === null || wait === undefined || !isDeadline(step.scopeOf(wait), wait)) return null;
   step.requireParts();

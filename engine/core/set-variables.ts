@@ -19,6 +19,7 @@ import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, defineAny, lookUp, processScopeOf } from './data/scope-variables.ts';
+import { isHalted } from './halt.ts';
 import { withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
 import { secretOfCall } from './secrets/arrivals.ts';
@@ -39,8 +40,8 @@ export function setVariables(step: Step, command: Command): AdvanceResult {
     command.elementId === undefined
       ? setAtToken(step, command)
       : setAtElement(step, command, command.elementId);
-  // A failed instance does not continue by itself. Its conditions are evaluated with the new values when it is retried.
-  return refused ?? (before.status === 'failed' ? step.finish() : run(step));
+  // A halted instance does not continue by itself. Its conditions are evaluated with the new values when it runs again.
+  return refused ?? (isHalted(before) ? step.finish() : run(step));
 }
 
 /** Returns a refusal, or null if the variables are set. */

@@ -35,5 +35,7 @@ function exceeds(what: string, size: number, maxBytes: number): string {
 /** Whether the stimulus must be accepted even if it makes the instance too large, because a refusal would lose it (Z2). */
 export function mustBeTaken(stimulus: Stimulus): boolean {
   if (stimulus.kind === 'message') return stimulus.key !== null;
-  return ['timer', 'signal', 'callError', 'callFailed', 'callResumed', 'cancel'].includes(stimulus.kind);
+  return ['timer', 'signal', 'callError', 'callFailed', 'callResumed', 'resume', 'cancel'].includes(
+    stimulus.kind,
+  );
 }

@@ -11,6 +11,7 @@ import {
 } from './apply-stimulus.ts';
 import { withUserTaskFacts } from './data/user-task-facts.ts';
 import { attempt } from './execute.ts';
+import { isHalted } from './halt.ts';
 import { hidden } from './secrets/mark.ts';
 import { markPath } from './secrets/scope-marks.ts';
 import { changeTask } from './semantics/task-changes.ts';
@@ -24,7 +25,7 @@ import type { UserTaskCommand } from './state/stimulus.ts';
 export function completeUserTask(step: Step, command: StimulusOf<'completeUserTask'>): AdvanceResult {
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
-  if (step.before.status === 'failed') return failedRefusal(step.before);
+  if (isHalted(step.before)) return failedRefusal(step.before);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
   const refused = completerRefusal(
@@ -145,7 +146,7 @@ function changeSettings(
 ): AdvanceResult {
   const refused = excludedRefusal(wait, command, [change.task.assignee]);
   if (refused !== null) return refused;
-  if (step.before.status === 'failed' && listenersFor(token, wait, change).length > 0)
+  if (isHalted(step.before) && listenersFor(token, wait, change).length > 0)
     return failedRefusal(step.before);
   attempt(step, token, () => {
     changeTask(step, token, wait, change);

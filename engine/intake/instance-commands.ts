@@ -3,11 +3,13 @@
  * state.
  * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal
  */
+import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
+import { dueOnResume, type DueEvent, type HeldSignal } from '../turns/resume-preview.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
 import {
@@ -50,7 +52,7 @@ export class InstanceCommands {
     detail: Readonly<Record<string, string>> = {},
   ): Promise<InstanceAfterTurn> {
     const cause = commandCause({ command, reason, ...detail }, this.#actor);
-    return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
+    return appliedTo(instanceId, await this.#turn(instanceId, this.#signed(stimulus), { cause }));
   }
 
   /**
@@ -63,12 +65,15 @@ export class InstanceCommands {
     reason: string | null,
   ): Promise<SettledItem | null> {
     const cause = commandCause({ command: stimulus.kind, reason, operationId }, this.#actor);
-    const target = { ...instanceTarget(instanceId, stimulus), ...(atTurn === null ? {} : { atTurn }) };
+    const target = {
+      ...instanceTarget(instanceId, this.#signed(stimulus)),
+      ...(atTurn === null ? {} : { atTurn }),
+    };
     const item = {
       kind: 'item',
       operationId,
       instanceId,
-      mayStayFailed: stimulus.kind === 'migrate',
+      mayStayFailed: ['migrate', 'pause', 'resume'].includes(stimulus.kind),
     } as const;
     const answer = await this.#submit({ ...turnFor(target, item), cause });
     return answer.kind === 'gone' ? null : settledItem(item, appliedTo(instanceId, answer));
@@ -88,6 +93,20 @@ export class InstanceCommands {
   async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
     const given = 'variables' in stimulus ? stimulus.variables : {};
     return previewOf(await this.#dryTurn(instanceId, stimulus), given);
+  }
+
+  /** Previews a resume, and lists what the instance would take at once. */
+  async previewResume(
+    instanceId: string,
+    signals: readonly HeldSignal[],
+  ): Promise<TurnPreview & { readonly due: readonly DueEvent[] }> {
+    const turn = await this.#dryTurn(instanceId, { kind: 'resume' });
+    return { ...previewOf(turn), due: dueOnResume(turn, signals, databaseNowMs()) };
+  }
+
+  /** A paused instance shows who has paused it. */
+  #signed(stimulus: CommandStimulus): CommandStimulus {
+    return stimulus.kind === 'pause' ? { ...stimulus, actor: this.#actor?.name ?? null } : stimulus;
   }
 
   async #dryTurn(instanceId: string, stimulus: CommandStimulus): Promise<DryTurn> {

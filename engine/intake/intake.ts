@@ -185,6 +185,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
         return options.settings.externalTask.maxRetries;
       },
       retryCeilings: options.settings.externalTask,
+      services: options.deployments.services,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
       retryDefaults: retryDefaultsOf(options.settings.externalTask, options.random ?? Math.random),
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {

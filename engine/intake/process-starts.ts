@@ -9,6 +9,7 @@ import { newId } from '../../base/new-id.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
+import { isHaltRefusal } from '../core/halt.ts';
 import type { Secrets } from '../core/secrets/mark-types.ts';
 import type { Position } from '../core/state/position.ts';
 import type { AliasValue } from '../core/state/snapshot.ts';
@@ -271,7 +272,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       isBroadcast: false,
     });
     if (answer.kind === 'refused' && target.kind === 'instance') {
-      if (answer.error.code === 'SUTRA.INBOUND.INSTANCE_FAILED') return 'held';
+      if (isHaltRefusal(answer.error)) return 'held';
       if (notWaitingCodes.has(answer.error.code)) return 'dropped';
     }
     return settledTurn(answer);

@@ -119,7 +119,7 @@ export const readOpenHolds = returningRows<OpenHold, [instanceIds: readonly stri
 export const LOCK_INSTANCES_TO_HOLD = {
   name: 'lock_instances_to_hold',
   text: `
-SELECT id, status
+SELECT id, status, paused_at IS NOT NULL AS "isPaused"
 FROM instance
 WHERE id = ANY ($1::uuid[])
 ORDER BY id
@@ -127,7 +127,7 @@ FOR UPDATE`,
 };
 
 export const lockInstancesToHold = returningRows<
-  { readonly id: string; readonly status: string },
+  { readonly id: string; readonly status: string; readonly isPaused: boolean },
   [ids: readonly string[]]
 >(LOCK_INSTANCES_TO_HOLD);
 

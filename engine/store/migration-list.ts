@@ -111,6 +111,7 @@ import * as storedDoubts from './migrations/0108-stored-doubts.ts';
 import * as hiddenKeys from './migrations/0109-hidden-keys.ts';
 import * as senderMarks from './migrations/0110-sender-marks.ts';
 import * as recordMarks from './migrations/0111-record-marks.ts';
+import * as pausedInstances from './migrations/0112-paused-instances.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -247,4 +248,5 @@ export const migrations: readonly Migration[] = [
   hiddenKeys,
   senderMarks,
   recordMarks,
+  pausedInstances,
 ];

@@ -326,10 +326,11 @@ function rejectionOf(
 }
 
 /** Plans where the outcome goes, or returns its refusal. A failed instance keeps the outcome until its repair. */
-function planOf({ task, rules }: Case, outcome: Outcome): CompletionPlan | EngineError {
+function planOf({ task, call, rules }: Case, outcome: Outcome): CompletionPlan | EngineError {
   try {
     const plan = rules.planCompletion(task, outcome, rules.nowMs);
-    return task.expectsAnswer ? { ...plan, targets: plan.targets.map(keptIfFailed) } : plan;
+    if (!task.expectsAnswer) return plan;
+    return { ...plan, targets: plan.targets.map((target) => keptIfFailed(target, call.isTokenless)) };
   } catch (error) {
     if (error instanceof EngineError) return error;
     throw error;

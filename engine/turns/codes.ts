@@ -364,6 +364,13 @@ export const intakeCodes = {
     meaning: 'This replica keeps as many streams of events open as sutra.http.max-followers allows.',
     remedy: 'Connect again after the Retry-After time. Raise the setting, or run more replicas.',
   },
+  'SUTRA.INSTANCE.CALLED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      'A called instance runs as a part of its root instance, so it cannot be paused or resumed by itself.',
+    remedy: 'Nothing was changed. Pause or resume the root instance that the message names.',
+  },
   'SUTRA.INSTANCE.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

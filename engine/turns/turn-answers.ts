@@ -13,11 +13,12 @@ export function instanceTarget(
 }
 
 /** Has a failed instance keep the outcome of a call until its repair. */
-export function keptIfFailed<Of extends Target>(target: Of): Of {
+export function keptIfFailed<Of extends Target>(target: Of, heedsSuspension?: true): Of {
   if (target.kind !== 'instance') return target;
   const { stimulus } = target;
   const isOutcome = stimulus.kind === 'message' || stimulus.kind === 'callError';
-  return isOutcome ? { ...target, stimulus: { ...stimulus, isKept: true } } : target;
+  if (!isOutcome) return target;
+  return { ...target, stimulus: { ...stimulus, isKept: true, ...(heedsSuspension && { heedsSuspension }) } };
 }
 
 /** @throws EngineError if the turn was refused */

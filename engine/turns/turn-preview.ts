@@ -128,6 +128,7 @@ const SHOWN_EFFECTS: ReadonlySet<Effect['kind']> = new Set([
 const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'status',
   'failure',
+  'pause',
   'tokens',
   'waits',
   'scopes',

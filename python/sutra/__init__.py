@@ -21,7 +21,7 @@ from .errors import (
     StepFailedError,
     WithdrawnError,
 )
-from .instances import list_instances
+from .instances import list_instances, pause_instance, resume_instance
 from .schedules import pause_schedule, resume_schedule, run_schedule
 from .storable import replace_unstorable
 from .task import Context, Event, Query, QueryHandler, Task, TaskResult, WorkerHandler
@@ -70,8 +70,10 @@ __all__ = [
     "create_worker",
     "list_instances",
     "move_waiting_job",
+    "pause_instance",
     "pause_schedule",
     "replace_unstorable",
+    "resume_instance",
     "resume_schedule",
     "run_schedule",
 ]

@@ -1,13 +1,14 @@
-"""Lists instances, with either client."""
+"""Lists, pauses and resumes instances, with either client."""
 
 import json
 from collections.abc import Sequence
 from typing import Literal
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 from ._base.log import warn_once
 from ._client.caller import Caller
 from ._client.for_both import for_both
+from ._client.keys import key_header
 from ._http.engine import Json, present
 
 
@@ -19,6 +20,7 @@ async def list_instances(
     process_id: str | None = None,
     status: Literal["running", "failed", "completed", "terminated"] | None = None,
     stuck: bool | None = None,
+    paused: bool | None = None,
     failure_code: str | None = None,
     failure_element: str | None = None,
     deployment_id: str | None = None,
@@ -67,7 +69,8 @@ async def list_instances(
         limit=limit,
         cursor=cursor,
     )
-    flags = {name: json.dumps(flag) for name, flag in present(stuck=stuck, waits=waits, partial=partial).items()}
+    given = present(stuck=stuck, paused=paused, waits=waits, partial=partial)
+    flags = {name: json.dumps(flag) for name, flag in given.items()}
     # The answer to a path always has `warnings`. An engine that takes the path for an id would select nothing.
     has_path = {"/", ">"} & set((element_id or "") + (failure_element or ""))
     path = f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}"
@@ -75,3 +78,22 @@ async def list_instances(
     for warning in page.get("warnings", ()):
         warn_once(warning)
     return page
+
+
+@for_both
+async def pause_instance(client: Caller, instance_id: str, *, reason: str | None = None) -> Json:
+    """Nothing begins or leaves until `resume_instance`. Running work may finish, and its result is kept."""
+    return await _command(client, "pause", instance_id, present(reason=reason))
+
+
+@for_both
+async def resume_instance(
+    client: Caller, instance_id: str, *, reason: str | None = None, dry_run: bool | None = None
+) -> Json:
+    """The instance takes its kept results, then what has become due. A dry run lists these in `preview["due"]`."""
+    return await _command(client, "resume", instance_id, present(reason=reason, dryRun=dry_run))
+
+
+async def _command(client: Caller, verb: str, instance_id: str, fields: Json) -> Json:
+    path = f"/admin/instances/{quote(instance_id, '')}/{verb}"
+    return client._fields(await client._call(path, client._engine.encode(fields), key_header(None)))

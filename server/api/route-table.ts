@@ -10,6 +10,7 @@ import { erasureRoutes } from './rest/erasure-routes.ts';
 import { eventsRoute } from './rest/events/events-route.ts';
 import { jobBatchRoute, messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
+import { pauseRoutes } from './rest/repair/pause.ts';
 import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { revealRoute } from './rest/reveal-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
@@ -93,6 +94,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     revealRoute,
     eventsRoute(services),
     ...instanceCommandRoutes,
+    ...pauseRoutes,
     ...operationRoutes,
     queryRoute(services),
     ...userTaskRoutes,

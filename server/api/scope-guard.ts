@@ -27,7 +27,7 @@ const camunda8Key: ReadId = (given, database) => idOfKey(database, given);
 const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);
 const deploymentId: ReadId = (given) => (isDeploymentId(given) ? given : null);
 
-/** Camunda's clients also use the ids of called instances, which have their own table. */
+/** Camunda's clients also use the ids of called instances, which have their own table. Our own API names their root when it refuses one. */
 const instanceTable = (id: string): ScopedTable => (isCalledInstanceId(id) ? 'called_instance' : 'instance');
 
 function row(
@@ -56,7 +56,7 @@ function task(read: ReadId): Check {
 }
 
 const CHECKS: Readonly<Record<GuardedId, Check>> = {
-  instance: row('instance', uuid, 'SUTRA.INSTANCE.NOT_FOUND', 'instance', 'instanceId'),
+  instance: row(instanceTable, uuid, 'SUTRA.INSTANCE.NOT_FOUND', 'instance', 'instanceId'),
   task: task(uuid),
   deployment: row('deployment', deploymentId, 'SUTRA.DEPLOYMENT.NOT_FOUND', 'deployment', 'deploymentId'),
   delivery: row('outbox', uuid, 'SUTRA.DELIVERY.NOT_FOUND', 'delivery', 'deliveryId'),

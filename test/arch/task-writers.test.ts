@@ -16,6 +16,7 @@ const WRITERS = {
     'instances/withdrawals.ts':
       'deletes the tasks that nobody waits for, and those that an operator discards',
     'instances/interrupted-calls.ts': 'keeps the task of an interrupted call for its report',
+    'outbox/pauses.ts': 'moves the deadline of a call by the length of a pause',
     'tasks/overdue-calls.ts': 'marks the task of a guarded call that has timed out, or leaves it to a person',
     'instances/blocks.ts': 'blocks the tasks of an instance',
     'instances/migrated-instances.ts': 'moves tasks to another deployment',

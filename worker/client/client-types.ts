@@ -57,6 +57,9 @@ export interface Instance<Variables = Readonly<Record<string, unknown>>> {
   readonly failure: { readonly code: string; readonly message: string } | null;
   /** The ids of the ends that it has reached. They are null until it has ended, and if a release before 0.7.0 has run it. */
   readonly ends?: readonly string[] | null;
+  /** Only a paused instance has these two. Its status stays as it is. */
+  readonly pausedAt?: string;
+  readonly pause?: { readonly reason: string | null; readonly actor: string | null };
 }
 
 export interface RevealOptions extends CallOptions {
@@ -299,7 +302,7 @@ export interface InstanceFilter extends ListOptions {
 }
 
 export interface InstanceSummary
-  extends Pick<Instance, 'id' | 'processId' | 'status' | 'ends'>, Required<Place> {
+  extends Pick<Instance, 'id' | 'processId' | 'status' | 'ends' | 'pausedAt'>, Required<Place> {
   readonly businessKey: string | null;
   readonly createdAt: string;
   readonly endedAt: string | null;

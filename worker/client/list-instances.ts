@@ -12,6 +12,8 @@ export interface InstanceListOptions extends InstanceFilter {
   readonly elementId?: string;
   /** Finds only those with an open incident, or only the others. */
   readonly stuck?: boolean;
+  /** Finds only those that are paused, or only the others. */
+  readonly paused?: boolean;
   readonly failureCode?: string;
   readonly failureElement?: string;
   readonly deploymentId?: string;

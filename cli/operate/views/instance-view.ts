@@ -67,6 +67,7 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
   return [
     ['instance', [shown(instance, 'id')]],
     ['status', [instanceState(instance), ...cancelling]],
+    ['paused', [...instant('pausedAt'), ...pauseLines(rowOf(instance, 'pause'))]],
     [
       'process',
       [`${shown(instance, 'processId')} of ${shown(instance, 'tenant')}/${shown(instance, 'module')}`],
@@ -83,6 +84,13 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
       rowsOf(instance, 'aliases').map((alias) => `${shown(alias, 'name')}=${shown(alias, 'value')}`),
     ],
   ];
+}
+
+function pauseLines(pause: Row | null): readonly string[] {
+  if (pause === null) return [];
+  const reason = stringField(pause, 'reason');
+  const by = `by ${stringField(pause, 'actor') ?? 'an operator'}`;
+  return [reason === null ? by : `${by}: ${onOneLine(reason)}`];
 }
 
 function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
@@ -198,7 +206,7 @@ function waitWords(wait: Row, nowMs: number): string {
       return `message on channel ${shown(wait, 'channel')}${aliasWords(wait)}`;
     case 'call':
       if (wait['hasKeptOutcome'] === true)
-        return `the repair, with the answer of channel ${shown(wait, 'channel')} kept`;
+        return `the repair or resume, with the answer of channel ${shown(wait, 'channel')} kept`;
       if (wait['isOverdue'] === true)
         return `the end of the attempt on channel ${shown(wait, 'requestChannel')}, which has timed out`;
       if (wait['acceptedWith'] !== undefined) return laterResponseWords(wait);
@@ -271,6 +279,9 @@ export function instanceAdvice(instance: Row): readonly string[] {
   const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
     ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${shown(instance, 'id')}`] : []),
+    ...('pause' in instance
+      ? [`sutra instance resume ${shown(instance, 'id')}   # --dry-run lists what is due`]
+      : []),
     ...resolveAdvice(instance),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).flatMap(deliveryAdvice),

@@ -21,7 +21,7 @@ const columns: readonly Column<Line>[] = [
 
 /** Prints one line for each instance, or one for each reason why it cannot be changed. */
 export function formatPreviews(
-  verb: 'migrate' | 'cancel',
+  verb: 'migrate' | 'cancel' | 'pause',
   results: readonly ChangeResult[],
   width: number | null,
 ): string {

@@ -381,6 +381,7 @@ export type Instance = {
   updatedAt: string;
   endedAt: string | null;
   ends: ReadonlyArray<string> | null;
+  pausedAt?: string;
   rerunOf?: string;
   rerunAs?: string;
   rerunFrom?: string;
@@ -415,6 +416,7 @@ export type InstanceDetail = {
   updatedAt: string;
   endedAt: string | null;
   ends: ReadonlyArray<string> | null;
+  pausedAt?: string;
   rerunOf?: string;
   rerunAs?: string;
   rerunFrom?: string;
@@ -434,6 +436,10 @@ export type InstanceDetail = {
   hiddenBy?: Readonly<Record<string, string>>;
   unlistedBy?: string;
   isCancelling?: boolean;
+  pause?: {
+    reason: string | null;
+    actor: string | null;
+  };
   areVariablesWithheld: boolean;
   tokens: ReadonlyArray<{
     id: number;
@@ -579,7 +585,7 @@ export type OpenDelivery = {
 
 export type Operation = {
   id: string;
-  action: "retry" | "cancel" | "migrate" | "move" | "rerun" | "erase" | "remove-tenant";
+  action: "retry" | "cancel" | "migrate" | "move" | "rerun" | "pause" | "resume" | "erase" | "remove-tenant";
   state: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded: number;
@@ -622,7 +628,7 @@ export type Operation = {
 
 export type OperationDryRun = {
   id?: string;
-  action: "retry" | "cancel" | "migrate" | "move" | "rerun";
+  action: "retry" | "cancel" | "migrate" | "move" | "rerun" | "pause" | "resume";
   state?: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded?: number;
@@ -1392,6 +1398,12 @@ export type TurnPreview = {
   signals: ReadonlyArray<{
     elementId: string;
     name: string;
+  }>;
+  due?: ReadonlyArray<{
+    kind: "result" | "timer" | "message" | "signal";
+    elementId: string | null;
+    name: string | null;
+    since: string | null;
   }>;
   stores: ReadonlyArray<string>;
   deadJoins: ReadonlyArray<string>;

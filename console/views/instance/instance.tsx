@@ -32,6 +32,7 @@ import { InterruptedCalls } from './interrupted-calls.tsx';
 import { NoWorker } from './no-worker.tsx';
 import { OpenWork } from './open-work.tsx';
 import { Output } from './output.tsx';
+import { PauseNotice } from './pause.tsx';
 import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
 import { Rerun } from './rerun.tsx';
@@ -191,6 +192,7 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
       {instance.isCancelling && (
         <Notice tone="warn">It is cancelled, and ends when its work is undone and settled.</Notice>
       )}
+      <PauseNotice {...instance} />
       {failure && (
         <Notice tone="bad">
           <strong>

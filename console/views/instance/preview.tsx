@@ -67,10 +67,13 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
 function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
   const list = (items: readonly string[]) => items.length > 0 && [...new Set(items)].join(', ');
   const { failure, deadJoins, warnings = [] } = preview;
+  const dueText = ({ kind, elementId, name }: NonNullable<typeof preview.due>[number]): string =>
+    elementId === null ? `the ${kind} on ${name ?? ''}` : `the ${kind} of ${nameOf(elementId)}`;
   return (
     <>
       <Facts
         facts={{
+          'Takes at once': preview.due && (preview.due.map(dueText).join(', then ') || 'Nothing'),
           'State afterwards': <Status value={status} />,
           'Tokens at': list(preview.tokens.map(({ elementId }) => nameOf(elementId))),
           'Stops waiting at': list(preview.endedWaits.map(({ elementId }) => nameOf(elementId))),

@@ -18,6 +18,7 @@ import { useVersions, versionOption } from '../versions.ts';
 import { CancelChoice, cancelEffect, cancelFields } from './cancel-choice.tsx';
 import { ownTokens } from './decoration.ts';
 import { moveBetweenShapes } from './move-between-shapes.ts';
+import { PauseOrResume } from './pause.tsx';
 import { PreviewedCommand } from './preview.tsx';
 
 interface RepairProps {
@@ -41,6 +42,7 @@ export function Repairs(props: RepairProps) {
       )}
       {canOperate && (
         <>
+          <PauseOrResume instance={props.instance} nameOf={nameOf} />
           <DialogButton label="Migrate" title="Migrate to another version">
             {(close) => <Migrate {...props} onClose={close} />}
           </DialogButton>

@@ -21,6 +21,7 @@ import { notCorrelated, type AppliedTurn, type ReadyTurn, type TurnSteps } from 
 const tooEarlyCodes: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.NOT_CORRELATED',
   'SUTRA.INBOUND.INSTANCE_FAILED',
+  'SUTRA.INBOUND.INSTANCE_PAUSED',
   'SUTRA.CORE.INSTANCE_ENDED',
 ]);
 

@@ -20,6 +20,7 @@ import { inputViolation, schemaViolation } from '../../codec/contract-checks.ts'
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import { moduleSecretsOf } from '../../deployments/secret-sources.ts';
+import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import { tagOf } from '../../deployments/version-summary.ts';
 
 type CallTarget = ReturnType<CallDirectory['resolve']>;
@@ -31,6 +32,7 @@ export class CallTargets implements CallDirectory {
   readonly #live: readonly LiveDeployment[];
   readonly #maxRetries: number;
   readonly #retryCeilings: RetryCeilings | null;
+  readonly #services: Pick<ServiceCatalog, 'ofChannel'> | undefined;
 
   /** The map `models` belongs to the batch, and gets each model that a call finds. */
   constructor(
@@ -38,7 +40,9 @@ export class CallTargets implements CallDirectory {
     live: readonly LiveDeployment[],
     maxRetries: number,
     retryCeilings: RetryCeilings | null = null,
+    services?: Pick<ServiceCatalog, 'ofChannel'>,
   ) {
+    this.#services = services;
     this.#retryCeilings = retryCeilings;
     this.#maxRetries = maxRetries;
     this.#models = models;
@@ -106,6 +110,7 @@ export class CallTargets implements CallDirectory {
     return {
       has: (name) => isSendable(channels.get(name)),
       definitionOf: (name) => channelOfTask(model, name),
+      pausedServiceOf: (name) => this.#pausedServiceOf(model, name),
       ackModeOf: (name) => channels.get(name)?.ackMode,
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
       fairnessKeyOf: (name) => channelOfTask(model, name)?.task?.fairnessKey ?? null,
@@ -117,6 +122,12 @@ export class CallTargets implements CallDirectory {
       maxRetries: this.#maxRetries,
       retryCeilings: this.#retryCeilings,
     };
+  }
+
+  #pausedServiceOf(model: PackageModel, channelName: string): string | null {
+    const channel = channelOfTask(model, channelName);
+    const service = channel && this.#services?.ofChannel(model, channel);
+    return service === undefined || service.pausedAt === null ? null : service.name;
   }
 }
 

@@ -8,6 +8,7 @@
  * - The publication reaches all its receivers in one commit, or none.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
+import { isHaltRefusal } from '../../core/halt.ts';
 import type { MessageGroup } from '../../store/buffer/messages.ts';
 import type { AliasTarget, StartTarget, BufferPlan } from '../../turns/turn.ts';
 import type { AcceptedAttempt, Attempt, ReadyTurn, TurnSteps } from './ready-turn.ts';
@@ -74,7 +75,7 @@ export class Publication {
       return this.#accept(attempt, keys[0]?.module ?? '');
     }
     const { code } = attempt.error;
-    if (code === 'SUTRA.INBOUND.INSTANCE_FAILED') {
+    if (isHaltRefusal(attempt.error)) {
       this.#failed.set(this.#steps.workOf(instanceId)?.origin.processId ?? '', attempt.error);
       return null;
     }

@@ -15,6 +15,7 @@ import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Sender } from '../../core/state/stimulus.ts';
 import { isHold, type Holds } from '../../deployments/hold/holds.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
+import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import { findOverlapping, timerStartsOf } from '../../deployments/timers/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages, type SharedKey } from '../../store/buffer/messages.ts';
@@ -215,6 +216,7 @@ export interface BatchStateOptions {
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
   readonly retryCeilings?: RetryCeilings | null;
+  readonly services?: ServiceCatalog;
   readonly tableRefusals?: readonly TableRefusal[];
 }
 
@@ -265,7 +267,8 @@ export class BatchState implements LockedState {
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
     this.keySecret = options.keySecret;
-    this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries, options.retryCeilings);
+    const { maxRetries, retryCeilings, services } = options;
+    this.calls = new CallTargets(this.models, liveDeployments(), maxRetries, retryCeilings, services);
   }
 
   /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */

@@ -11,6 +11,7 @@
  */
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { isHaltRefusal } from '../../core/halt.ts';
 import { startScheduleOf } from '../../deployments/start-points.ts';
 import { timesAfter } from '../../deployments/timers/start-timer-times.ts';
 import { isStillRunning } from '../../deployments/timers/timer-starts.ts';
@@ -92,7 +93,7 @@ export class TriggerOutcomes implements SettledTriggers {
   }
 
   refuse(settles: TriggerSettlement, error: EngineError): void {
-    if (settles.kind === 'signal' && error.code === 'SUTRA.INBOUND.INSTANCE_FAILED') {
+    if (settles.kind === 'signal' && isHaltRefusal(error)) {
       this.heldIds.push(settles.id);
     } else if (isPermanentRefusal(error)) {
       const letter = isStillRunning(error) ? null : startLetter(settles, error);

@@ -1,3 +1,4 @@
+import { isHalted } from '../../core/halt.ts';
 /**
  * Writes a batch's changes to the message buffer, and the checks that get buffered messages delivered.
  *
@@ -56,7 +57,7 @@ function addWaitKeys(checks: Set<string>, work: InstanceWork, buffering: TenantB
   const { origin, readSnapshot: before } = work;
   const after = work.snapshotWith('all');
   if (after === null) return;
-  const isCarriedOn = before?.status === 'running' && before.deploymentId === after.deploymentId;
+  const isCarriedOn = before !== null && !isHalted(before) && before.deploymentId === after.deploymentId;
   const firstNewId = isCarriedOn ? before.nextSequence : 0;
   const add = (wait: Wait): void => {
     if (wait.id < firstNewId || (wait.kind !== 'message' && wait.kind !== 'call')) return;
@@ -71,9 +72,8 @@ function addWaitKeys(checks: Set<string>, work: InstanceWork, buffering: TenantB
     if (wait.kind === 'message' && buffered.size > 0)
       checks.add(waitKeyOf(origin.tenant, wait.channel, origin.id));
   };
-  // A failed instance takes no message but that of a deadline.
-  const isOpen = ({ id }: Wait): boolean =>
-    after.status !== 'failed' || after.deadlineIds?.includes(id) === true;
+  // A halted instance takes no message but that of a deadline.
+  const isOpen = ({ id }: Wait): boolean => !isHalted(after) || after.deadlineIds?.includes(id) === true;
   for (const { waits } of [after, ...(after.parts ?? [])])
     for (const wait of waits) if (isOpen(wait)) add(wait);
 }

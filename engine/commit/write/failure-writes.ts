@@ -1,7 +1,8 @@
-/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. */
+/** A batch's writes for instances that fail, stay failed or are repaired: their incidents, holds and blocks. A pause holds alike. */
 import { newId } from '../../../base/new-id.ts';
 import { BLOCKED } from '../../core/barrier.ts';
 import { SUSPENDED } from '../../core/calls/awaited-outcomes.ts';
+import { isHalted } from '../../core/halt.ts';
 import { callIdsOf } from '../../core/state/called-instance.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -23,21 +24,21 @@ export interface FailureWrites {
 
 const NONE: FailureWrites = { writes: [], released: null };
 
-/** Send these writes after those of timers and deliveries, so that a failed instance's new rows are held too. */
+/** Send these writes after those of timers and deliveries, so that a halted instance's new rows are held too. */
 export function writeFailures(runner: StatementRunner, works: readonly InstanceWork[]): FailureWrites {
-  if (!works.some((work) => isFailed(work.snapshot) || isFailed(work.readSnapshot))) return NONE;
+  if (!works.some((work) => isHalted(work.snapshot) || isHalted(work.readSnapshot))) return NONE;
   const changed = works.filter((work) => incidentKey(work.snapshot) !== incidentKey(work.readSnapshot));
   const resolved = changed.filter((work) => incidentKey(work.readSnapshot) !== null);
   const raised = changed.filter((work) => incidentKey(work.snapshot) !== null);
-  // An instance that stays failed may have got new timers, tasks or deadlines in this batch.
+  // An instance that stays halted may have got new timers, tasks or deadlines in this batch.
   const held = works.filter(
     (work) =>
-      isFailed(work.snapshot) &&
-      (!isFailed(work.readSnapshot) ||
+      isHalted(work.snapshot) &&
+      (!isHalted(work.readSnapshot) ||
         (work.timersSet?.size ?? 0) + work.sends.length > 0 ||
         work.snapshot?.deadlineIds?.join() !== work.readSnapshot?.deadlineIds?.join()),
   );
-  const repaired = works.filter((work) => !isFailed(work.snapshot) && isFailed(work.readSnapshot));
+  const repaired = works.filter((work) => !isHalted(work.snapshot) && isHalted(work.readSnapshot));
   const writes: Promise<unknown>[] = [];
   if (resolved.length > 0) writes.push(resolveInstanceIncidents(runner, idsOf(resolved)));
   if (raised.length > 0) writes.push(raiseInstanceIncidents(runner, raised.map(incidentOf)));
@@ -59,7 +60,7 @@ export function writeBlocks(runner: StatementRunner, works: readonly InstanceWor
   return writes;
 }
 
-/** Lists the timers that fire although the instance has failed: its deadlines, and those that tell of its interrupted calls. */
+/** Lists the timers that fire although the instance is halted: its deadlines, and those that tell of its interrupted calls. */
 function runningTimerIds(snapshot: Snapshot | null): readonly number[] {
   const { deadlineIds = [], interruptedCalls = [] } = snapshot ?? {};
   return [
@@ -68,17 +69,13 @@ function runningTimerIds(snapshot: Snapshot | null): readonly number[] {
   ];
 }
 
-function isFailed(snapshot: Snapshot | null): boolean {
-  return snapshot?.status === 'failed';
-}
-
 /**
  * Returns a key that tells incidents apart, so that a repair that fails at another token or for another cause raises a new one.
  * It is null if the instance has no incident of its own. A suspended instance has only its task's incident.
  */
 function incidentKey(snapshot: Snapshot | null): string | null {
   const { code, message, tokenId = null } = snapshot?.failure ?? {};
-  if (!isFailed(snapshot) || code === SUSPENDED) return null;
+  if (snapshot?.status !== 'failed' || code === SUSPENDED) return null;
   return code === BLOCKED ? 'block' : JSON.stringify([tokenId, code, message]);
 }
 

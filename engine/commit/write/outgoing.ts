@@ -1,5 +1,6 @@
 /** The outgoing messages of a batch: outbox rows, and rows that a transactional sink stores in the same commit. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { isHalted } from '../../core/halt.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking, TransactionalSink } from '../../ports/transport.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
@@ -49,8 +50,8 @@ export function park(
   parkings: Parking[],
 ): Promise<void>[] {
   if (direct.size === 0) return [];
-  const failed = works.filter((work) => work.snapshot?.status === 'failed').map((work) => work.origin.id);
-  const begun = [...direct].map(([sink, rows]) => sink.park(runner, rows, new Set(failed)));
+  const halted = works.filter((work) => isHalted(work.snapshot)).map((work) => work.origin.id);
+  const begun = [...direct].map(([sink, rows]) => sink.park(runner, rows, new Set(halted)));
   parkings.push(...begun);
   return begun.map(({ written }) => written);
 }

@@ -7,6 +7,7 @@
  */
 import { asNoticeId, derivedId, isNoticeId, markedLike, newId, timeOfId } from '../../../base/new-id.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
+import { isHalted } from '../../core/halt.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
@@ -40,7 +41,7 @@ export function writeTriggers(
 ): TriggerWrites {
   const { begun, ended } = waitChanges(works);
   const throwers = works.filter((work) => work.signals.length > 0);
-  const repaired = works.filter(wasFailed);
+  const repaired = works.filter(wasHalted);
   const repairedIds = repaired.filter((work) => !work.hasEnded).map(({ origin }) => origin.id);
   const endedIds = repaired.filter((work) => work.hasEnded).map(({ origin }) => origin.id);
   const { deliveredIds, heldIds, endedTimers, movedTimers } = settled;
@@ -120,6 +121,6 @@ function causeIdOf(throwerId: string, place: string | undefined): string | undef
   return isNoticeId(throwerId) ? asNoticeId(newId()) : undefined;
 }
 
-function wasFailed({ readSnapshot, snapshot }: InstanceWork): boolean {
-  return readSnapshot?.status === 'failed' && snapshot?.status !== 'failed';
+function wasHalted({ readSnapshot, snapshot }: InstanceWork): boolean {
+  return isHalted(readSnapshot) && !isHalted(snapshot);
 }

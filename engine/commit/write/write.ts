@@ -61,6 +61,7 @@ import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
+import { writePauses } from './pause-writes.ts';
 import { activeElementsOf, businessKeyOf, NO_BUSINESS_KEY } from './search-columns.ts';
 import {
   writeCalledInstances,
@@ -157,9 +158,10 @@ export function writeBatch(
     ...park(transaction, changed, sent.direct, options.parkings),
     ...writeDeliveries(transaction, sent.outbox, settled),
     ...writeEnds(transaction, settled.ends),
-    ...writeRareChanges(transaction, changed),
-    ...(userTasks === null ? [] : writeUserTasks(transaction, userTasks)),
   ];
+  const pauses = writePauses(transaction, changed);
+  others.push(...pauses.writes, ...writeRareChanges(transaction, changed));
+  if (userTasks !== null) others.push(...writeUserTasks(transaction, userTasks));
   const withdrawals = writeWithdrawals(transaction, changed);
   const withdrawnFrom = withdrawals.length === 0 ? [] : changed.filter(withdraws).map((work) => work.origin);
   others.push(...writeDrops(transaction, changed, options));
@@ -181,7 +183,8 @@ export function writeBatch(
   return allAnswered(
     main.concat(calls, aliases, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
   ).then(async () => ({
-    transports,
+    transports:
+      pauses.transports === null ? transports : new Set([...transports, ...(await pauses.transports)]),
     earliestTimerMs,
     hasSignals: await triggers.hasSignals,
     hasBufferChecks: buffer.length > 0,

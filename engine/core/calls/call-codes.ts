@@ -46,7 +46,7 @@ export const callCodes = {
     meaning:
       'No answer came to a channel call within its q:timeout, and no boundary event catches this code.',
     remedy:
-      'The request was withdrawn. Look at the workers or the remote service of the channel; a retry sends it again under the same idempotency key.',
+      'The request was withdrawn. Look at the workers or the remote service of the channel, and run `sutra service resume` if the message says that it was paused; a retry sends it again under the same idempotency key.',
   },
   'SUTRA.CORE.CALL_NOT_RENEWABLE': {
     httpStatus: 409,

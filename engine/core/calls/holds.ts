@@ -6,6 +6,7 @@
  * H3 Undo steps are held only by the calls of their own handler.
  */
 import type { FlowNode, SendDefinition } from '../../../definitions/model/model.ts';
+import { isHalted } from '../halt.ts';
 import { isUndoScope } from '../state/interrupted-call-book.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { CallAttempt, WaitOf } from '../state/snapshot.ts';
@@ -50,8 +51,8 @@ export function holdEnd(step: Step, scope: LiveScope, outcome: 'completed' | 'te
 /** Lets the tokens go on whose calls have been settled. Returns whether there were any. @throws NeedsParts */
 export function releaseHolds(step: Step): boolean {
   const { interruptedCalls: calls, scopes } = step;
-  // A call can be settled while its instance is failed, and its tokens then wait for the repair.
-  if (calls === null && step.before.status !== 'failed') return false;
+  // A call can be settled while its instance is halted, and its tokens then wait until it runs again.
+  if (calls === null && !isHalted(step.before)) return false;
   if (calls?.freedScopeIds().some((id) => (scopes.get(id)?.partId ?? null) === null) === true)
     step.requireParts();
   const holds = [...step.waits.values()].filter((wait) => wait.kind === 'hold');

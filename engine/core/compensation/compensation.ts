@@ -15,6 +15,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { mergeContext } from '../../../definitions/data/values/value.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import { scopesAround } from '../calls/holds.ts';
+import { isHalted } from '../halt.ts';
 import { scopeFactsAt } from '../semantics/event-waits.ts';
 import { triggerEventSubProcess } from '../semantics/interrupt.ts';
 import { callIdsIn } from '../state/interrupted-call-book.ts';
@@ -242,8 +243,8 @@ function nextGroupIndex(step: Step, runner: LiveToken, groups: CompensationGroup
 
 /** Continues each compensation that may have waited for an interrupted call. Returns whether any has gone on. */
 export function resumeCompensations(step: Step): boolean {
-  // A call can be settled while its instance is failed.
-  if (step.interruptedCalls === null && step.before.status !== 'failed') return false;
+  // A call can be settled while its instance is halted.
+  if (step.interruptedCalls === null && !isHalted(step.before)) return false;
   dropSettledFlows(step);
   const waiting = [...step.tokens.values()].filter(
     ({ id, state, compensating, waits }) =>

@@ -18,6 +18,7 @@ import { MIGRATION_CODES, type MigrationCode } from '../../../base/operate/accep
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { callAt, guardOf } from '../calls/guarded-calls.ts';
+import { isHalted } from '../halt.ts';
 import { beginKeysByItem } from '../keys/places.ts';
 import { carryMarks } from '../secrets/carry-marks.ts';
 import { setCommandIn } from '../seen-from.ts';
@@ -165,7 +166,7 @@ function emitWarnings(next: Step, warnings: readonly MigrationWarning[]): void {
 }
 
 function continueMigrated(step: Step, next: Step): AdvanceResult {
-  if (next.before.status === 'failed') return next.finish();
+  if (isHalted(next.before)) return next.finish();
   // All joins are checked again, because a join may need fewer tokens than in the old model.
   for (const scope of next.scopes.values()) next.changedScopes.add(scope);
   return run(next, hasOtherConditions(step, next));

@@ -317,11 +317,13 @@ export function failUnanswered(
   settled?: AttemptFailure['settled'],
 ): void {
   const within = node.timeoutMs === null ? '' : ` within ${node.timeoutMs} milliseconds`;
+  const service = channelsAt(step, token.scope)?.pausedServiceOf?.(wait.requestChannel) ?? null;
+  const cause = service === null ? '' : `, while the service ${service} was paused`;
   const code = 'SUTRA.CALL.TIMEOUT';
   try {
     failAttempt(step, token, node, {
       code,
-      message: `no answer came${within}`,
+      message: `no answer came${within}${cause}`,
       uncaughtAs: code,
       ...(settled && { settled }),
     });

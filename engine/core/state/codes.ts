@@ -45,6 +45,13 @@ export const coreCodes = {
     meaning: 'The instance has failed and takes nothing in until it is repaired.',
     remedy: 'Nothing was changed. Remove the cause, retry the instance, then send the message again.',
   },
+  'SUTRA.INBOUND.INSTANCE_PAUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'An operator has paused the instance, and this message or command cannot wait for its resume.',
+    remedy:
+      'Nothing was changed. `sutra instance show <id>` says who has paused it and why. Try again after `sutra instance resume <id>`.',
+  },
   'SUTRA.CORE.NO_LOCAL_SCOPE': {
     httpStatus: 400,
     retry: 'after-change',
@@ -125,6 +132,19 @@ export const coreCodes = {
     meaning:
       'The instance has not failed and has no work that is out of attempts, so there is nothing to retry.',
     remedy: 'Nothing was changed. Read the status of the instance.',
+  },
+  'SUTRA.CORE.ALREADY_PAUSED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The instance is paused already.',
+    remedy: 'Nothing was changed. `sutra instance show <id>` says who has paused it and why.',
+  },
+  'SUTRA.CORE.NOT_PAUSED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The instance is not paused, so there is nothing to resume.',
+    remedy:
+      'Nothing was changed. If the instance has failed or is stuck, repair it with `sutra instance retry <id>`.',
   },
   'SUTRA.CORE.SUSPENDED': {
     httpStatus: 409,

@@ -84,6 +84,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     tracksRequests: snapshot.tracksRequests,
     isCancelling: snapshot.isCancelling,
     failure: snapshot.failure,
+    pause: snapshot.pause,
     deadlineIds: snapshot.deadlineIds,
     marks: snapshot.marks,
     quotedValues: snapshot.quotedValues,

@@ -68,6 +68,8 @@ export interface Snapshot {
   readonly isCancelling?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
+  /** An operator has paused the instance, whatever its status (pause.ts). */
+  readonly pause?: Pause;
   /** The ids of the waits whose timers and messages still occur although the instance has failed (deadlines.ts). */
   readonly deadlineIds?: readonly number[];
   /** This is absent if the instance has met no secret. */
@@ -427,7 +429,7 @@ export interface TaskChange {
   readonly assignee?: string;
 }
 
-/** A call's result or BPMN error that arrived while the instance was failed. `sequence` orders the arrivals. */
+/** A call's result or BPMN error that arrived while the instance was failed or paused. `sequence` orders the arrivals. */
 export type KeptOutcome = { readonly sequence: number } & (
   | { readonly kind: 'result'; readonly message: InboundMessage }
   | { readonly kind: 'error'; readonly error: CallError; readonly request?: KeptRequest }
@@ -458,6 +460,15 @@ export interface ReplyAddress {
   readonly channel: string;
   /** This is null if the message had no dedup key. The reply is then not kept for duplicates. */
   readonly dedupKey: string | null;
+}
+
+export interface Pause {
+  readonly atMs: number;
+  readonly reason: string | null;
+  /** The operator's name. There is none while authentication is off. */
+  readonly actor: string | null;
+  /** A client of another engine's API has suspended the instance, so the reports of that API's workers are refused and not kept. */
+  readonly isSuspension?: true;
 }
 
 export interface Failure {

@@ -98,6 +98,7 @@ export class Step {
   readonly changedScopes = new Set<LiveScope>();
   /** The instance's failures, oldest first: the snapshot's failure, then those of this turn. */
   readonly failures: Failure[];
+  pause: Snapshot['pause'];
   endedAs: 'completed' | 'terminated' | null = null;
   /** Instances of parallel multi-instance activities that this step has begun. */
   begunInstanceCount = 0;
@@ -145,6 +146,7 @@ export class Step {
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.undoDeploymentIds = snapshot.undoDeploymentIds;
     this.failures = snapshot.failure === null ? [] : [snapshot.failure];
+    this.pause = snapshot.pause;
     const rootGraph: DeployedGraph = { graph: graphOf(process), deploymentId: context.deploymentId };
     const { tokens, scopes, waits, parts } = loadState(snapshot, rootGraph, (called) =>
       calledGraph(context, called),
@@ -497,7 +499,9 @@ export class Step {
       failure,
     };
     if (parts.length > 0) snapshot = { parts, ...snapshot };
-    const deadlineIds = failure === null ? [] : deadlineIdsOf(this, failure);
+    const { pause } = this;
+    if (pause !== undefined && this.endedAs === null) snapshot = { pause, ...snapshot };
+    const deadlineIds = failure === null || pause !== undefined ? [] : deadlineIdsOf(this, failure);
     if (deadlineIds.length > 0) snapshot = { deadlineIds, ...snapshot };
     if (this.root.isCancelling) snapshot = { isCancelling: true, ...snapshot };
     if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };

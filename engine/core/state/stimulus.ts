@@ -66,6 +66,8 @@ export type Stimulus =
       readonly processes?: ProcessChoice;
       /** Set if the message is a call's response that a failed instance must keep until it is repaired. */
       readonly isKept?: true;
+      /** A worker has reported it through another engine's API, so a suspended instance refuses it. */
+      readonly heedsSuspension?: true;
       /** Set if an operator gives the outcome of a delivery, which must still be out of attempts. */
       readonly isResolution?: true;
       readonly message: InboundMessage;
@@ -86,6 +88,7 @@ export type Stimulus =
       readonly kind: 'callError';
       readonly key: string;
       readonly isKept?: true;
+      readonly heedsSuspension?: true;
       readonly isResolution?: true;
     })
   /** The worker of the call under `key` has reported a failure with variables, which are local to the task. */
@@ -192,6 +195,14 @@ export type Stimulus =
     }
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
+  /** An operator stops the instance until a `resume`. `actor` is that operator's name. */
+  | {
+      readonly kind: 'pause';
+      readonly reason: string | null;
+      readonly actor?: string | null;
+      readonly isSuspension?: true;
+    }
+  | { readonly kind: 'resume' }
   /** Ends a called instance, and with it its call activity. */
   | { readonly kind: 'cancelCall'; readonly callId: number; readonly reason: string }
   | {
@@ -333,6 +344,8 @@ export interface CallDirectory {
 export interface ChannelDirectory {
   has(name: string): boolean;
   definitionOf?(name: string): ChannelDefinition | undefined;
+  /** Returns the name of the channel's service if an operator has paused that, and otherwise null. */
+  pausedServiceOf?(name: string): string | null;
   /** Tells when a sender on the channel is answered. */
   ackModeOf?(name: string): ChannelDefinition['ackMode'] | undefined;
   /** Returns the channel's `task: priority` expression, or null if it has none. Without this method, no channel has one. */

@@ -216,7 +216,7 @@ function differing(wanted: Wanted, open: readonly store.OpenHold[]): string[] {
 async function write(
   transaction: StatementRunner,
   wanted: Wanted,
-  locked: readonly { readonly id: string; readonly status: string }[],
+  locked: readonly { readonly id: string; readonly status: string; readonly isPaused: boolean }[],
 ): Promise<Released> {
   const open = await store.readOpenHolds(transaction, [...wanted.keys()]);
   const ids = differing(wanted, open);
@@ -226,12 +226,13 @@ async function write(
   const heldIds = raised.map(({ instanceId }) => instanceId);
   const freeIds = ids.filter((id) => !heldIds.includes(id));
   const closedIds = open.filter(({ instanceId }) => ids.includes(instanceId)).map(({ id }) => id);
-  // The tasks and timers of a failed instance wait for its own repair.
-  const isNotFailed = (id: string): boolean => statuses.get(id) !== 'failed';
+  // The tasks and timers of a failed or paused instance wait for its own repair or resume.
+  const pausedIds = new Set(locked.filter(({ isPaused }) => isPaused).map(({ id }) => id));
+  const isNotHalted = (id: string): boolean => statuses.get(id) !== 'failed' && !pausedIds.has(id);
   await store.closeHolds(transaction, closedIds);
   await raiseInstanceIncidents(transaction, raised);
   await store.postponeCalls(transaction, heldIds, true);
-  await holdInstances(transaction, heldIds.filter(isNotFailed), true);
+  await holdInstances(transaction, heldIds.filter(isNotHalted), true);
   const transports = new Set(await store.postponeCalls(transaction, freeIds, false));
-  return { transports, tasks: await holdInstances(transaction, freeIds.filter(isNotFailed), false) };
+  return { transports, tasks: await holdInstances(transaction, freeIds.filter(isNotHalted), false) };
 }

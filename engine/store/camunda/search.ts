@@ -58,6 +58,8 @@ export interface FoundInstance {
   readonly endedAt: Date | null;
   readonly durationMs: number | null;
   readonly hasIncident: boolean;
+  /** A called instance is paused with its root. */
+  readonly isPaused: boolean;
 }
 
 export interface FoundIncident
@@ -100,6 +102,9 @@ const HAS_INCIDENT = `EXISTS (
   WHERE i.instance_id = instance.root_id AND i.resolved_at IS NULL
     AND (instance.call_id IN (0, i.call_id) OR (i.kind = 'instance-failed' AND instance.ended_at IS NULL)))`;
 
+const IS_PAUSED = `(instance.ended_at IS NULL
+  AND EXISTS (SELECT FROM instance AS r WHERE r.id = instance.root_id AND r.paused_at IS NOT NULL))`;
+
 const inMs = (time: string): string => `date_trunc('milliseconds', ${time})`;
 
 const INSTANCE = {
@@ -121,6 +126,7 @@ const INSTANCE = {
     'bigint',
   ],
   hasIncident: [HAS_INCIDENT, 'boolean'],
+  isPaused: [IS_PAUSED, 'boolean'],
 } as const satisfies Record<keyof FoundInstance, Column>;
 
 const INCIDENT = {

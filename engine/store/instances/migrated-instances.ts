@@ -114,7 +114,7 @@ FROM (
   UNION ALL
   SELECT id, process_id, element_id
   FROM outbox
-  WHERE instance_id = ANY ($1::uuid[]) AND state <> 'open'
+  WHERE instance_id = ANY ($1::uuid[]) AND state NOT IN ('open', 'held')
 ) AS r
 WHERE i.instance_id = ANY ($1::uuid[])
   AND i.subject_id = r.id

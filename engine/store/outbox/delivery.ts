@@ -141,7 +141,7 @@ SET visible_at = now() + $2::double precision * interval '1 millisecond', ${BEGI
 WHERE id = (
   SELECT due.id
   FROM outbox AS due
-  WHERE due.state <> 'poisoned' AND due.visible_at <= now()
+  WHERE due.state NOT IN ('poisoned', 'held') AND due.visible_at <= now()
     AND due.id = (
       SELECT o.id
       FROM ${pendingOfKey('$1::text')}
@@ -285,7 +285,7 @@ function storableError(runner: StatementRunner, error: string): string {
 const firingWaits = (rows: string): string => `told AS (
   INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
   SELECT instance_id, ${FIRED_WAIT_ID}, element_id, now(), ${FIRED_PART_ID},
-    (SELECT status = 'failed' FROM instance WHERE id = r.instance_id) IS TRUE AND policy -> 'isInterrupted' IS NULL
+    (SELECT status = 'failed' OR paused_at IS NOT NULL FROM instance WHERE id = r.instance_id) IS TRUE AND policy -> 'isInterrupted' IS NULL
   FROM ${rows}
   ON CONFLICT (instance_id, wait_id) DO NOTHING
 )`;

@@ -64,7 +64,7 @@ SET visible_at = ${HIDDEN_UNTIL}, ${BEGIN_ATTEMPT},
 WHERE id = ANY(ARRAY(
   SELECT due.id
   FROM outbox AS due
-  WHERE due.id = ANY($1::uuid[]) AND due.state <> 'poisoned' AND due.visible_at <= now()
+  WHERE due.id = ANY($1::uuid[]) AND due.state NOT IN ('poisoned', 'held') AND due.visible_at <= now()
     AND (due.deadline IS NULL OR due.deadline > now())
   FOR UPDATE SKIP LOCKED))
 RETURNING ${COLUMNS}, attempts AS attempt, policy -> 'probe' AS probe`,

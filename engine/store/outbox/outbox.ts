@@ -3,7 +3,7 @@
  * `delivery.ts`, and the operator's in `repair.ts`.
  *
  * A row is `open` until it is delivered and deleted, or until it is `poisoned` and left to an operator. Turns ignore poisoned
- * rows.
+ * rows. While its instance is paused, a row is `held` instead of `open`.
  *
  * Lookups by id test `state <> 'poisoned'`, never `state = 'open'`. Otherwise a plan that was made for an empty table could scan
  * the partial index of open rows instead of using the primary key.

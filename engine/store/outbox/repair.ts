@@ -30,6 +30,10 @@ WITH repaired AS (
 SELECT id, transport, channel, instance_id AS "instanceId"
 FROM repaired`;
 
+/** Uses `instance_pkey`. The lock keeps a pause or a resume from missing the row. */
+const REQUEUED_STATE = `CASE
+      WHEN (SELECT i.paused_at FROM instance AS i WHERE i.id = outbox.instance_id FOR SHARE) IS NULL THEN 'open' ELSE 'held' END`;
+
 /**
  * Resets the attempt count, so that the delivery gets all its retries again. With `effect: once`, the retry says that nothing has
  * happened, unless the incident reports a plain failure, as one from before a migration may.
@@ -39,7 +43,7 @@ export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
   text: repairing(
     `UPDATE outbox
-  SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0, claimed_at = now(),
+  SET state = ${REQUEUED_STATE}, visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0, claimed_at = now(),
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
     policy = CASE WHEN NOT $2::boolean AND ${IS_ADDRESS_CHANGED} THEN ${policyWithAddress('NULL::text')} ELSE policy END,
     doubt_since = CASE

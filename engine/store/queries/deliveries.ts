@@ -8,7 +8,7 @@ import { opening } from '../encryption/open-rows.ts';
 import { doubtSinceOf, IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
 import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { HIDDEN_ERROR, hidingDeliveryErrors, storedSecrets } from '../tasks/hidden-errors.ts';
-import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
+import { either, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { MAX_COUNTED_ROWS } from './statistics.ts';
@@ -45,6 +45,9 @@ const FIRST_FAILURE = 'COALESCE(failing_since, created_at)';
 
 export const FAILING_SINCE = `CASE WHEN ${IS_FAILING} THEN ${FIRST_FAILURE} END AS "failingSince"`;
 
+/** Readers see a paused instance's delivery as open, because it needs no repair. */
+export const SHOWN_STATE = `CASE WHEN state = 'held' THEN 'open' ELSE state END AS state`;
+
 export const COUNTED_ATTEMPTS = 'GREATEST(attempts - free_attempts, 0) AS attempts';
 
 /** An attempt under way is not shown as doubt. A poisoned row has none, and older releases have not stored its doubt. */
@@ -56,7 +59,7 @@ export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS e
 /** Open a row that has these columns with `hidingDeliveryErrors`. */
 export const LAST_ERROR = `last_error AS "lastError", ${HIDDEN_ERROR}`;
 
-const COLUMNS = `id, tenant, module, version, channel, transport, state, ${COUNTED_ATTEMPTS}, deadline,
+const COLUMNS = `id, tenant, module, version, channel, transport, ${SHOWN_STATE}, ${COUNTED_ATTEMPTS}, deadline,
   deployment_id AS "deploymentId", process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", visible_at AS "visibleAt",
   ${FAILING_SINCE}, ${DOUBT_COLUMNS}, created_at AS "createdAt"`;
@@ -71,7 +74,7 @@ export function listDeliveries(
     database.knex.raw(`${COLUMNS}, ${LAST_ERROR}`),
   );
   whereFiltered(builder, filter, lists.deliveries, {
-    state: stateIs('state', 'poisoned'),
+    state: (state) => [state === 'poisoned' ? `state = 'poisoned'` : `state <> 'poisoned'`],
     failing: either(IS_FAILING, `NOT (${IS_FAILING})`),
   });
   const open = hidingDeliveryErrors(opening<DeliveryRow>((row) => row.id, ['lastError']));

@@ -19,6 +19,7 @@ export interface InstanceBounds {
   readonly deploymentId?: Names;
   readonly processId?: Names;
   readonly status?: 'live' | 'ended' | 'running' | 'failed' | 'completed' | 'terminated' | null | undefined;
+  readonly paused?: boolean | null | undefined;
   readonly ends?: readonly EndRef[] | null | undefined;
   readonly createdAfter?: Date | null | undefined;
   readonly createdBefore?: Date | null | undefined;
@@ -86,6 +87,7 @@ function walksOfAnyTime(database: Database, bounds: InstanceBounds, table: strin
     const module = bounds.module ?? ends.map((end) => end.module);
     return [walkToEnds(ownersOf(database, { ...bounds, tenant, module }), ends)];
   }
+  if (bounds.paused === true) return [{ table, index: 'instance_paused', where: 'paused_at IS NOT NULL' }];
   if (status === 'failed' && ownersOf(database, bounds) === null)
     return [{ table, index: 'instance_failed', where: `status = 'failed'` }];
   return processWalks(database, bounds, table, 'instance');

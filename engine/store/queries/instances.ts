@@ -14,6 +14,7 @@ import {
   DOUBT_COLUMNS,
   FAILING_SINCE,
   LAST_ERROR,
+  SHOWN_STATE,
   type DeliveryRow,
 } from './deliveries.ts';
 import { readEndedPage } from './ended-list.ts';
@@ -64,6 +65,7 @@ export interface InstanceSummary {
   readonly createdAt: Date;
   readonly updatedAt: Date;
   readonly endedAt: Date | null;
+  readonly pausedAt: Date | null;
   /** These are null until the instance has ended, and if they are not known. */
   readonly ends: readonly string[] | null;
   /** The instance is a copy of this one. */
@@ -101,7 +103,7 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, pr
   ${SHOWN_BUSINESS_KEY} AS "businessKey", active_elements AS "activeElements", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
   created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${ENDS_LIST} AS ends,
-  rerun_of AS "rerunOf", rerun_as AS "rerunAs", rerun_from AS "rerunFrom"`;
+  rerun_of AS "rerunOf", rerun_as AS "rerunAs", rerun_from AS "rerunFrom", paused_at AS "pausedAt"`;
 
 /** SQL that selects instance ids by a business key or alias value that readers see. Bind the key to both parameters. */
 export const IDS_BY_KEY = `SELECT id FROM instance WHERE business_key = ? AND NOT is_key_hidden
@@ -136,7 +138,8 @@ export async function listInstances(
 export function boundsOf(filter: InstanceFilter): InstanceBounds | null {
   const { ids, key, aliasValue, idSuffix, stuck, failureCode, failureElement, elementId } = filter;
   if (Boolean(ids ?? key ?? aliasValue) || isIndexedSuffix(idSuffix) || stuck === true) return null;
-  const implied = (failureCode ?? failureElement) ? 'failed' : elementId || filter.isLive ? 'live' : null;
+  const isLive = Boolean(elementId) || filter.isLive === true || filter.paused === true;
+  const implied = (failureCode ?? failureElement) ? 'failed' : isLive ? 'live' : null;
   return { ...filter, status: filter.status ?? implied };
 }
 
@@ -150,6 +153,7 @@ const CONDITIONS: Conditions<InstanceFilter> = {
     'instance.id = ANY(ARRAY(SELECT instance_id FROM incident WHERE resolved_at IS NULL))',
     'NOT EXISTS (SELECT FROM incident WHERE instance_id = instance.id AND resolved_at IS NULL OFFSET 0)',
   ),
+  paused: either('instance.paused_at IS NOT NULL', 'instance.paused_at IS NULL'),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
   failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
   idSuffix: indexedIdSuffix('instance'),
@@ -317,7 +321,7 @@ export const READ_INSTANCE_DELIVERIES = {
   text: `
 SELECT id, tenant, module, channel, transport, process_id AS "processId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey",
-  state, ${COUNTED_ATTEMPTS}, visible_at AS "visibleAt", ${LAST_ERROR}, ${FAILING_SINCE}, ${DOUBT_COLUMNS},
+  ${SHOWN_STATE}, ${COUNTED_ATTEMPTS}, visible_at AS "visibleAt", ${LAST_ERROR}, ${FAILING_SINCE}, ${DOUBT_COLUMNS},
   created_at AS "createdAt"
 FROM outbox
 WHERE instance_id = $1::uuid

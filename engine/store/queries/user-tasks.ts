@@ -69,6 +69,7 @@ export type UserTaskFilter = FilterOf<typeof lists.userTasks> & Filter<FurtherFi
 /** The Camunda APIs and the search by value need more than the filters of our own list. */
 interface FurtherFilters {
   outcomes: readonly UserTaskOutcome[];
+  isPaused: boolean;
   callId: number;
   tokenId: number;
   instances: readonly InstanceRef[];
@@ -102,6 +103,9 @@ const CALL_ID = 'COALESCE(call_id, 0)';
 const CONDITIONS: Conditions<UserTaskFilter> = {
   ids: bound('id = ANY (?::uuid[])'),
   outcomes: bound('outcome = ANY (?::text[])'),
+  isPaused: (isPaused) => [
+    `instance_id ${isPaused ? 'IN' : 'NOT IN'} (SELECT id FROM instance WHERE paused_at IS NOT NULL)`,
+  ],
   callId: bound(`${CALL_ID} = ?`),
   tokenId: bound('token_id = ?'),
   instances: (instances) => inInstancesSql(CALL_ID, instances),

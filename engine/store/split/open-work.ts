@@ -13,7 +13,7 @@ export const COUNT_DELIVERIES_IN_FLIGHT: Statement = {
   text: `
 SELECT count(*)::integer AS count
 FROM outbox
-WHERE state = 'open' AND visible_at > now() AND attempts > COALESCE(failed_attempt, 0)`,
+WHERE state <> 'poisoned' AND visible_at > now() AND attempts > COALESCE(failed_attempt, 0)`,
 };
 
 const countDeliveriesInFlight = returningOne<{ readonly count: number }>(COUNT_DELIVERIES_IN_FLIGHT);

@@ -10,7 +10,7 @@ import type { TraceContext } from '../../../base/http/trace-context.ts';
 import { derivedId } from '../../../base/new-id.ts';
 import type { Secrets } from '../../core/secrets/mark-types.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
+import { returningCount, returningIds, returningNothing, returningRows } from '../driver/returning.ts';
 import { notSetAside } from './set-aside.ts';
 
 /** An instance waits for the signal `name` of its tenant. It has one such row, however many of its tokens wait. */
@@ -184,6 +184,22 @@ RETURNING id`,
 /** A turn calls this when these instances are no longer failed. It returns the number of deliveries that are due again. */
 export const releaseSignalDeliveries =
   returningCount<[instanceIds: readonly string[]]>(RELEASE_SIGNAL_DELIVERIES);
+
+/** Uses `signal_delivery_held`. */
+export const LIST_HELD_SIGNALS = {
+  name: 'list_held_signals',
+  text: `
+SELECT name, min(created_at) AS "createdAt"
+FROM signal_delivery
+WHERE instance_id = $1::uuid AND held
+GROUP BY name`,
+};
+
+/** Lists each signal that waits for the instance once, with the time of its first throw. */
+export const listHeldSignals = returningRows<
+  { readonly name: string; readonly createdAt: Date },
+  [instanceId: string]
+>(LIST_HELD_SIGNALS);
 
 /** Uses `signal_delivery_held`. */
 export const DROP_HELD_SIGNAL_DELIVERIES = {

@@ -3,7 +3,7 @@
  *
  * R1 A timer fires in the commit that deletes its row, so it fires once.
  * R2 Whether a timer is due is decided by the database's clock alone.
- * R3 A `held` timer (its instance is failed) is not due until it is released.
+ * R3 A `held` timer (its instance is failed or paused) is not due until it is released.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';

@@ -20,7 +20,7 @@ const HISTORY_TEXT = [
 export const instances: Concerns = {
   ids: ['query.deploymentId'],
   places: ['query', 'answer.instances'],
-  plainParameters: ['status', 'stuck', 'processId', 'elementId'],
+  plainParameters: ['status', 'stuck', 'paused', 'processId', 'elementId'],
   freeText: { rows: ['answer.instances'], instanceId: 'id', fields: INSTANCE_TEXT },
 };
 
@@ -44,6 +44,7 @@ export const instanceDetail: Concerns = {
       ...INSTANCE_TEXT,
       ...TASK_TEXT.map((field) => `openTasks.${field}`),
       'deliveries.lastError',
+      'pause.reason',
       'aliases.value',
       'waits.aliases.value',
       // A model may compute the name of a signal or a message. The channel of a call is written in the model.

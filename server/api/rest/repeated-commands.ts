@@ -23,7 +23,12 @@ import type { Call } from '../http/route.ts';
 import type { Services } from '../services.ts';
 
 /** An instance that retention has already deleted is taken to have ended as the command would end it. */
-const STATUS_IF_DELETED = { cancel: 'terminated', 'complete-user-task': 'completed' } as const;
+const STATUS_IF_DELETED = {
+  cancel: 'terminated',
+  'complete-user-task': 'completed',
+  pause: 'completed',
+  resume: 'completed',
+} as const;
 
 /**
  * Runs a command on an instance. A refusal has the attribute `isKeyUnused`, by which a client knows that no earlier try was taken.

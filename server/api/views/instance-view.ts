@@ -45,6 +45,7 @@ export function summaryView(
     rerunOf,
     rerunAs,
     rerunFrom,
+    pausedAt,
     ...rest
   } = row;
   const failure =
@@ -52,8 +53,10 @@ export function summaryView(
   const elementIds = activeElements === null ? null : (activeElements.match(/[^ ]+/g) ?? []);
   const first = incidents.find(({ instanceId }) => instanceId === row.id);
   const incident = first ? { kind: first.kind, code: first.code, elementId: first.elementId } : null;
-  const links = Object.entries({ rerunOf, rerunAs, rerunFrom }).filter(([, value]) => value !== null);
-  return { ...rest, elementIds, failure, incident, ...Object.fromEntries(links) };
+  const optional = Object.entries({ rerunOf, rerunAs, rerunFrom, pausedAt }).filter(
+    ([, value]) => value !== null,
+  );
+  return { ...rest, elementIds, failure, incident, ...Object.fromEntries(optional) };
 }
 
 interface VariablesView {

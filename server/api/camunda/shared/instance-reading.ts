@@ -150,7 +150,7 @@ function calledSummary(root: InstanceSummary, call: CalledInstanceRow, isRunning
   if (isRunning) return summary;
   const status = call.status === 'running' ? 'completed' : call.status;
   const noFailure = { failureCode: null, failureMessage: null, failureElement: null };
-  return { ...summary, ...noFailure, status, endedAt: call.endedAt ?? root.updatedAt };
+  return { ...summary, ...noFailure, status, pausedAt: null, endedAt: call.endedAt ?? root.updatedAt };
 }
 
 function messageWaits(

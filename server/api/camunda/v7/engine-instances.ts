@@ -5,6 +5,7 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
 import { instanceTable, type FoundInstance } from '../../../../engine/store/camunda/search.ts';
+import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, tooWide, type CamundaCall } from '../shared/camunda-route.ts';
@@ -36,18 +37,39 @@ export async function requireLive(
 
 type LiveInstance = Pick<FoundInstance, 'id' | 'deploymentId' | 'processId' | 'tenant'>;
 
-export async function liveInstanceView(services: Services, instance: LiveInstance): Promise<object> {
+export async function liveInstanceView(
+  services: Services,
+  instance: LiveInstance & Pick<InstanceSummary, 'pausedAt'>,
+): Promise<object> {
   const keys = await businessKeysOf(services.database, [instance.id]);
-  return viewOf({ ...instance, businessKey: keys.get(instance.id) ?? null }, services);
+  return viewOf(
+    { ...instance, isPaused: instance.pausedAt !== null, businessKey: keys.get(instance.id) ?? null },
+    services,
+  );
 }
 
 async function viewOf(
-  { id, deploymentId, processId, tenant, businessKey }: LiveInstance & Pick<FoundInstance, 'businessKey'>,
+  {
+    id,
+    deploymentId,
+    processId,
+    tenant,
+    businessKey,
+    isPaused,
+  }: LiveInstance & Pick<FoundInstance, 'businessKey' | 'isPaused'>,
   { deployments }: Services,
 ): Promise<object> {
   const version = (await deployments.lazyModel(deploymentId))?.identity.version ?? 'unknown';
   const definitionId = definitionIdOf({ processId, deploymentId }, { version });
-  return instanceView({ id, tenant, definitionKey: processId, isEnded: false, definitionId, businessKey });
+  return instanceView({
+    id,
+    tenant,
+    definitionKey: processId,
+    isEnded: false,
+    isPaused,
+    definitionId,
+    businessKey,
+  });
 }
 
 /** Lists instances with their current business keys, which may differ from those that they were started with. */
@@ -103,8 +125,8 @@ const listRoutes = queryRoutes<FoundInstance>({
     processDefinitionKeyIn: is('processId'),
     processDefinitionKeyNotIn: is('processId'),
     deploymentId: is('deploymentId'),
-    active: flag(),
-    suspended: flag(isIn('instanceId')),
+    active: flag(isIn('isPaused', false)),
+    suspended: flag(isIn('isPaused', true)),
     withIncident: flag(isIn('hasIncident', true)),
     rootProcessInstances: flag(exists('parentId', false)),
     superProcessInstance: is('parentId'),

@@ -96,7 +96,8 @@ export async function findWaits(
       services,
       among,
     )) {
-      if (summary.status !== 'running') continue;
+      // Camunda correlates no message with a suspended instance.
+      if (summary.status !== 'running' || summary.pausedAt !== null) continue;
       const fits = conditions.every((holds) => holds(realVariables));
       for (const wait of messageWaits) {
         const module = moduleOf.get(wait.deploymentId);

@@ -18,6 +18,7 @@ import { historyRoutes } from './operations/history.ts';
 import { incidentRoutes } from './operations/incidents.ts';
 import { modificationRoute } from './operations/modification.ts';
 import { signalRoute } from './operations/signals.ts';
+import { suspensionRoutes } from './operations/suspension.ts';
 import { taskHistoryRoutes } from './operations/task-history.ts';
 import { taskUpdateRoutes } from './operations/task-updates.ts';
 import { variableInstanceRoutes } from './operations/variable-instances.ts';
@@ -45,7 +46,7 @@ export function camunda7Routes(services: Services): readonly Route[] {
     [about.definitions, definitionRoutes],
     [about.decisions, decisionRoutes],
     [about.messages, [messageRoute, signalRoute]],
-    [about.instances, instanceRoutes],
+    [about.instances, [...instanceRoutes, ...suspensionRoutes]],
     [about.instance, variableRoutes],
     [about.rowsOfInstances, [...userTaskRoutes, ...taskUpdateRoutes]],
     [about.instance, [activityTreeRoute, modificationRoute]],

@@ -8,15 +8,21 @@ export interface InstanceFacts {
   readonly businessKey: string | null;
   readonly tenant: string;
   readonly isEnded: boolean;
+  readonly isPaused?: boolean;
 }
 
-export function instanceView({ tenant, isEnded, ...facts }: InstanceFacts): Record<string, unknown> {
+export function instanceView({
+  tenant,
+  isEnded,
+  isPaused = false,
+  ...facts
+}: InstanceFacts): Record<string, unknown> {
   return {
     ...facts,
     links: [],
     caseInstanceId: null,
     ended: isEnded,
-    suspended: false,
+    suspended: isPaused,
     tenantId: tenantIdOf(tenant),
   };
 }

@@ -8,6 +8,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import type { Limit, TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure } from '../../../../channels/pull/task-service.ts';
 import { mergeContext, type Context } from '../../../../definitions/data/values/value.ts';
+import { INSTANCE_PAUSED } from '../../../../engine/core/halt.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { LockProof, TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/camunda/jobs.ts';
@@ -47,8 +48,14 @@ function report(
     const workerId = requiredText(call.body, 'workerId').trim();
     const taskId = taskIdOf(call.params);
     const lock = { taskId, workerId, lockToken: null, isTokenless: true as const, scope: call.scope };
-    return act(tasksFor(services, call), lock, call.body, services);
+    return act(tasksFor(services, call), lock, call.body, services).catch(rethrowSuspension);
   });
+}
+
+/** Camunda refuses a report for a suspended instance with 400, and not as a completion that has failed. */
+function rethrowSuspension(error: unknown): never {
+  const cause = error instanceof EngineError ? error.cause : null;
+  throw cause instanceof EngineError && cause.code === INSTANCE_PAUSED ? cause : error;
 }
 
 export const workerRoutes = [

@@ -2,6 +2,7 @@
 import { isUuid } from '../../../../base/new-id.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import { isUserName } from '../../../../definitions/model/user-task.ts';
+import { findPausedInstances } from '../../../../engine/store/outbox/pauses.ts';
 import type { UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -46,7 +47,8 @@ export const userTaskRoutes = [
   ),
   get('', [], async (task, tasks, _query, services) => {
     const { title = task.name, description } = await tasks.open(task);
-    return taskView(services, { ...task, name: title }, description);
+    const pausedIds = await findPausedInstances(services.database, [task.instanceId]);
+    return taskView(services, { ...task, name: title }, description, pausedIds);
   }),
   get('/variables', ['deserializeValues'], variablesOf),
   route(
@@ -167,13 +169,16 @@ async function list(services: Services, call: SearchCall): Promise<Answer> {
   const { rows, nextCursor } = await tasks.list(await readFilter(services, tasks, fields), page);
   if (limit === null && nextCursor !== null)
     throw call.query.refuse('maxResults', `is needed: more than ${MAX_RESULTS} tasks match`);
-  return jsonAnswer(200, await Promise.all(rows.map((task) => taskView(services, task, null))));
+  const instanceIds = rows.map(({ instanceId }) => instanceId);
+  const pausedIds = await findPausedInstances(services.database, instanceIds);
+  return jsonAnswer(200, await Promise.all(rows.map((task) => taskView(services, task, null, pausedIds))));
 }
 
 async function taskView(
   { deployments }: Services,
   task: UserTaskRow,
   description: string | null,
+  pausedIds: ReadonlySet<string>,
 ): Promise<object> {
   const { id, name, assignee, priority, formKey, dueAt, followUpAt } = task;
   const instanceId = clientIdOf(task.instanceId, task.callId);
@@ -193,7 +198,7 @@ async function taskView(
     taskDefinitionKey: task.elementId,
     formKey,
     tenantId: tenantIdOf(task.tenant),
-    suspended: false,
+    suspended: pausedIds.has(task.instanceId),
     owner: null,
     delegationState: null,
     parentTaskId: null,

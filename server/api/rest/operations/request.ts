@@ -20,7 +20,7 @@ import { rerunChoicesOf, rerunFields } from '../repair/rerun.ts';
 import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
 
-export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'] as const;
+export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun', 'pause', 'resume'] as const;
 
 /** Both concurrency values are guesses: high enough to share a commit, and low enough that live turns in it hardly wait. */
 const DEFAULT_CONCURRENCY = 50;
@@ -82,7 +82,7 @@ const fields = object({
     .boolean()
     .default(false)
     .describe(
-      'Leaves out instances that have ended, that a retry finds not failed, or that a migration finds at its target. A rerun leaves out live instances, copies, and those that have this copy.',
+      'Leaves out instances that have ended, that a retry finds not failed, that a pause finds paused or a resume does not, or that a migration finds at its target. A rerun leaves out live instances, copies, and those that have this copy.',
     ),
   stopWhenFailing: stopWhenFailing.default(true),
   deploymentId: migrateFields.deploymentId.optional(),
@@ -132,6 +132,7 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunComma
     return moves === undefined
       ? 'moves'
       : { kind, moves, variables, ...(given.abandon === true && { abandons: true }) };
+  if (kind === 'pause') return { kind, reason: given.reason };
   return kind === 'cancel' ? cancelCommand(given) : { kind };
 }
 
@@ -184,6 +185,8 @@ export function isApplicable(
     return instance.endedAt !== null && !isDone && (instance.rerunOf === null || filter.ids !== null);
   }
   if (action === 'retry') return instance.status === 'failed';
+  if (action === 'resume') return instance.pausedAt !== null;
+  if (action === 'pause' && instance.pausedAt !== null) return false;
   return instance.endedAt === null && instance.deploymentId !== deploymentId;
 }
 

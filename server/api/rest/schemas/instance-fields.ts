@@ -28,6 +28,10 @@ export const instanceFields: Readonly<Record<string, Schema>> = {
     description:
       'The ids of the ends that it has reached, its outcome first. An end of a called process reads `process/id`. Null: it has not ended, or its ends are not known.',
   },
+  'pausedAt?': {
+    ...instant,
+    description: 'An operator has paused it at this time. Its status stays as it is.',
+  },
   'rerunOf?': { ...uuid, description: 'It is a copy that runs this instance again.' },
   'rerunAs?': { ...uuid, description: 'This copy has run it again.' },
   'rerunFrom?': { ...text, description: 'That copy began at this step.' },

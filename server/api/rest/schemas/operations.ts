@@ -20,7 +20,7 @@ import {
   type Schema,
 } from './parts.ts';
 
-const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'];
+const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun', 'pause', 'resume'];
 
 const summary = {
   id: uuid,

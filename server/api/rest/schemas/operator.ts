@@ -4,6 +4,7 @@ import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
+import { DUE_KINDS } from '../../../../engine/turns/resume-preview.ts';
 import { decisionSchemas } from './decisions.ts';
 import { deliverySchemas } from './deliveries.ts';
 import { erasureSchemas } from './erasure.ts';
@@ -238,6 +239,10 @@ const instances: Readonly<Record<string, Schema>> = {
       ...flag,
       description: 'It was cancelled, and ends when its undo steps are done and its calls are settled.',
     },
+    'pause?': object(
+      { reason: orNull(text), actor: orNull(text) },
+      'Why it has been paused since `pausedAt`, and by whom. There is no actor while authentication is off.',
+    ),
     areVariablesWithheld: { ...flag, description: 'The model cannot be read here, so none is shown.' },
     tokens: listOf(
       object({
@@ -418,6 +423,18 @@ const instances: Readonly<Record<string, Schema>> = {
       },
       sends: listOf(object({ elementId: text, channel: text })),
       signals: listOf(object({ elementId: text, name: text })),
+      'due?': {
+        ...listOf(
+          object({
+            kind: oneOf(DUE_KINDS),
+            elementId: orNull(text),
+            name: orNull(text),
+            since: orNull(instant),
+          }),
+        ),
+        description:
+          'Of a resume: what the instance would take at once, in order. The other fields describe it after the results, and before the rest.',
+      },
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
       ...warnings,

@@ -88,6 +88,7 @@ export const USUAL = names(`
   lock_operation_items lock_outbox_rows lock_records lock_replaceable_jobs lock_requests lock_run_tasks lock_runs
   lock_schedule lock_sent lock_signal_deliveries lock_sticky_task lock_task lock_tasks_for_completion lock_timers
   lock_waiting lower_outbox_policies lower_task_policies mark_delivery_in_doubt mark_terminated_by_model
+  end_pauses find_paused_instances list_held_signals mark_pauses move_deadlines
   mark_waiting measure_candidates migrate_outbox_rows migrate_tasks move_delivery_incidents
   adopt_channel_terms mark_overdue_requests stall_requests
   move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due

@@ -5,6 +5,7 @@ import { CallTargets } from '../../../../engine/commit/apply/call-targets.ts';
 import { outboxRows } from '../../../../engine/commit/write/outbox-row.ts';
 import { undoMessage } from '../../../../engine/commit/write/undo-message.ts';
 import { advance } from '../../../../engine/core/advance.ts';
+import { isHalted, isHaltRefusal } from '../../../../engine/core/halt.ts';
 import { publicKeyOf, withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { addEntries, emptySummary } from '../../../../engine/core/migration/history-summary.ts';
 import { NOT_BEGUN } from '../../../../engine/core/state/interrupted-call.ts';
@@ -121,7 +122,7 @@ class CoreWorld implements World {
 
   async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
     this.#settle();
-    return this.#tasks.lock(channel, lockMs, workerId, this.#snapshot.status === 'failed');
+    return this.#tasks.lock(channel, lockMs, workerId, isHalted(this.#snapshot));
   }
 
   async extend(attempt: Attempt, lockMs: number): Promise<boolean> {
@@ -152,11 +153,27 @@ class CoreWorld implements World {
     const code = this.#apply({ kind: 'message', channel, key, aliases: [], message });
     this.#settle();
     if (code === null) return 'accepted';
-    return code === 'SUTRA.INBOUND.INSTANCE_FAILED' ? 'later' : 'refused';
+    return isHaltRefusal({ code }) ? 'later' : 'refused';
   }
 
   async block(): Promise<boolean> {
     return this.#turn({ kind: 'block', reason: 'simulation', actor: null });
+  }
+
+  async pause(): Promise<boolean> {
+    return this.#snapshot !== null && this.#turn({ kind: 'pause', reason: 'simulation' });
+  }
+
+  async resume(): Promise<boolean> {
+    const isAccepted = this.#apply({ kind: 'resume' }) === null;
+    const waits = [this.#snapshot, ...(this.#snapshot.parts ?? [])].flatMap((each) => each.waits);
+    for (const { purpose, tokenId, dueAtMs } of waits) {
+      const call = waits.find((wait) => wait.kind === 'call' && wait.tokenId === tokenId);
+      const task = purpose === 'call-timeout' && !call?.isOverdue && this.#tasks.ofKey(call?.idempotencyKey);
+      if (task?.deadlineMs) task.deadlineMs = dueAtMs;
+    }
+    this.#settle();
+    return isAccepted;
   }
 
   async signal(name: string, payload: object): Promise<boolean> {
@@ -281,7 +298,7 @@ class CoreWorld implements World {
       const due = [...this.#timers].filter(([id, atMs]) => atMs <= this.nowMs && !held.has(id));
       const [[waitId] = []] = due.toSorted((one, other) => one[1] - other[1]);
       if (waitId === undefined) return;
-      if (this.#apply({ kind: 'timer', waitId }) === 'SUTRA.INBOUND.INSTANCE_FAILED') held.add(waitId);
+      if (isHaltRefusal({ code: this.#apply({ kind: 'timer', waitId }) })) held.add(waitId);
       else {
         this.#timers.delete(waitId);
         held.clear();

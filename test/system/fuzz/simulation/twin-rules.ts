@@ -6,8 +6,16 @@ import type { Ledger } from './ledger.ts';
 import { allSteps, type Plan } from './plan.ts';
 import type { View, World } from './world.ts';
 
-const RULES = { tenant: 'rule 8: another tenant', transport: 'rule 9: another transport' };
-const WORLDS = { tenant: ['beside a neighbour', 'alone'], transport: ['by a worker', 'by HTTP'] };
+const RULES = {
+  tenant: 'rule 8: another tenant',
+  transport: 'rule 9: another transport',
+  pause: 'pause 3: another end',
+};
+const WORLDS = {
+  tenant: ['beside a neighbour', 'alone'],
+  transport: ['by a worker', 'by HTTP'],
+  pause: ['without pauses', 'with them'],
+};
 
 const TIME = /\d{4}-\d\d-\d\dT[\d:.]+Z/g;
 const TIME_IN_MS = /(?<=Ms":)\d{12,13}/g;
@@ -29,7 +37,7 @@ const SAME_CODES = {
 /** The sights of one story. Ids become numbers, in the order of their appearance, and times count from the story's start. */
 export class Sights {
   readonly all: object[] = [];
-  readonly #kind: Plan['twin'];
+  readonly #kind: keyof typeof RULES;
   readonly #world: World;
   readonly #expected: readonly object[] | undefined;
   readonly #startMs: number;
@@ -37,7 +45,7 @@ export class Sights {
   readonly #numbers = new Map<string, number>();
 
   /** @param first the sights of the same story in the first world, if this is its twin */
-  constructor({ twin, steps }: Plan, world: World, first?: Sights) {
+  constructor({ twin = 'pause', steps }: Plan, world: World, first?: Sights) {
     this.#kind = twin;
     this.#world = world;
     this.#expected = first?.all;

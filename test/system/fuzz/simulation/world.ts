@@ -158,6 +158,9 @@ export interface World {
   deliver?(request: Request): Promise<void>;
   respond?(request: Request, result: object): Promise<'accepted' | 'refused' | 'later'>;
   block?(): Promise<boolean>;
+  /** Only the pure core has these two, which pause and resume the instance (pauses.test.ts). */
+  pause?(): Promise<boolean>;
+  resume?(): Promise<boolean>;
   /** Only a plan with `twin` gets this and the next six. It makes the world in which its story is played again. */
   makeTwin?(): World;
   readonly neighbour?: Neighbour;

@@ -43,6 +43,7 @@ export const FILTERS = [
   'dueBefore',
   'dueAfter',
   'active',
+  'suspended',
   ...TENANT_PARAMETERS,
 ];
 
@@ -102,8 +103,9 @@ async function readColumnFilter({ database }: Services, fields: CamundaFields): 
     fields.has(name),
   );
   const isFree = isUnassigned || (isForCandidates && fields.flag('includeAssignedTasks') !== true);
-  fields.flag('active');
-  const isImpossible = (definitionId !== null && definition === null) || (isAssigned && isFree);
+  const [isActive, isPaused] = [fields.flag('active') === true, fields.flag('suspended') === true];
+  const isImpossible =
+    (definitionId !== null && definition === null) || (isAssigned && isFree) || (isActive && isPaused);
   if (isImpossible) return { processIds: [] };
   const group = fields.text('candidateGroup');
   const groups = [...(group === null ? [] : [group]), ...(fields.texts('candidateGroups') ?? [])];
@@ -117,6 +119,7 @@ async function readColumnFilter({ database }: Services, fields: CamundaFields): 
     tenants: tenantsOf(fields),
     assignee: fields.text('assignee'),
     assigned: isAssigned || isFree ? isAssigned : null,
+    isPaused: isActive || isPaused ? isPaused : null,
     candidateUser: fields.text('candidateUser'),
     candidateGroups: group === null && !fields.has('candidateGroups') ? null : groups,
     dueBefore: dateOf(fields, 'dueBefore'),
