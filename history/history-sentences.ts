@@ -29,6 +29,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   messageReceived: ['message[ {messageType}] received on channel {channel}[, key {key}]', 'info'],
   messageUnbuffered: ['message[ {messageId}] taken from the buffer'],
   timerFired: ['{timer|timer fired}', 'info'],
+  timerMoved: ['timer moved to {dueAt|a time for which it has already fired}', 'info'],
   entered: ['entered[, run {loopCounter}]'],
   completed: ['completed[, run {loopCounter}]', 'good'],
   interrupted: ['interrupted', 'warn'],

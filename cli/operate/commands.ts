@@ -34,6 +34,7 @@ import {
   fireTimerCommand,
   pauseTimerStartCommands,
   runTimerStartCommand,
+  setTimerCommand,
   skipTimerStartCommand,
 } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
@@ -53,6 +54,7 @@ function operateCommands(): readonly Command[] {
     setCommand(),
     moveCommand(),
     fireTimerCommand(),
+    setTimerCommand(),
     runTimerStartCommand(),
     skipTimerStartCommand(),
     ...pauseTimerStartCommands(),

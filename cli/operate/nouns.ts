@@ -19,6 +19,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       'set',
       'retry',
       'fire-timer',
+      'set-timer',
       'resolve',
       'move',
       'migrate',

@@ -1,4 +1,4 @@
-/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. `sutra timer-start skip` leaves out an overdue one, and `pause` all until `resume`. */
+/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due, and `set-timer` moves one. `sutra timer-start skip` leaves out an overdue one, and `pause` all until `resume`. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { positionsIn, type InstanceTree, type Position } from '../../base/operate/positions.ts';
@@ -43,6 +43,24 @@ export function fireTimerCommand(): Command {
         return client.post(`${path}/timers/${waitId}/fire`, { reason: options.reason });
       };
       return runAndShow(options, fire, (answer) => `${id}  timer fired; now ${shown(answer, 'status')}`);
+    });
+}
+
+export function setTimerCommand(): Command {
+  return operateCommand('instance set-timer')
+    .description('Move a timer of an instance. A computed date holds until a variable that it reads changes.')
+    .argument('<id>', 'the instance', uuid)
+    .argument('[timer]', "its element, or the number of its wait; default: the instance's only timer")
+    .requiredOption('--at <time>', 'the new due time, such as 2030-03-01T09:00:00+01:00')
+    .option('--reason <text>', 'the reason, which the history records')
+    .action((id: string, wanted: string | undefined, options: FireOptions & { readonly at: string }) => {
+      const path = `/sutra/instances/${id}`;
+      const { at, reason } = options;
+      const move = async (client: EngineClient): Promise<Row> => {
+        const waitId = chooseTimer(await readTimers(client, path), wanted);
+        return client.post(`${path}/timers/${waitId}/set`, { at, reason });
+      };
+      return runAndShow(options, move, () => `${id}  timer moved to ${at}`);
     });
 }
 

@@ -63,7 +63,7 @@ export interface SeedSource {
 /** Holds a turn's time and its remaining budget. All expressions of the turn share one instance. */
 export class TurnBudget {
   readonly limits: CostLimits;
-  readonly #time: number | { readonly nowMs: number };
+  #time: number | { readonly nowMs: number };
   readonly seeds: SeedSource | null;
   #unitsLeft: number;
   #objectContents: Map<object, Value> | null = null;
@@ -83,6 +83,17 @@ export class TurnBudget {
   /** The turn's time, which `now()` and `today()` return. */
   get nowMs(): number {
     return typeof this.#time === 'number' ? this.#time : this.#time.nowMs;
+  }
+
+  /** Runs `work` while `now()` and `today()` give the time `nowMs`. If that is undefined, they give the turn's time. */
+  asOf<Result>(nowMs: number | undefined, work: () => Result): Result {
+    const time = this.#time;
+    this.#time = nowMs ?? time;
+    try {
+      return work();
+    } finally {
+      this.#time = time;
+    }
   }
 
   get unitsLeft(): number {

@@ -8,6 +8,7 @@ import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
+import type { OpenDays } from '../model/time/open-days.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { fillForm, form, required, type FormRules } from '../notations/yaml/forms.ts';
 import { checked, placed } from '../notations/yaml/kinds.ts';
@@ -67,8 +68,8 @@ const format: YamlFormat = {
 
 export interface IdentityReading {
   readonly identity: PackageIdentity | null;
-  /** These options say how the models of other engines are read. */
-  readonly allowed: TranslateOptions;
+  /** These options say how the models are read. */
+  readonly allowed: TranslateOptions & { readonly calendars?: readonly OpenDays[] };
   /** `deployed-with` maps the path of each file that was carried over to the id of its original deployment. */
   readonly deployedWith: ReadonlyMap<string, string>;
   readonly searchable?: SearchablePaths;
@@ -108,7 +109,7 @@ export function readIdentity(files: readonly PackageFile[], folderName: string |
   const file = files.find(({ path }) => path === PACKAGE_FILE);
   if (file !== undefined) return readLabels(file, folderName);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
-  const plain = { ...UNREAD, identity };
+  const plain = { ...UNREAD, identity, allowed: { ...UNREAD.allowed, calendars: [] } };
   if (identity !== null) return { findings: [], ...plain };
   const named =
     folderName === undefined
@@ -153,6 +154,8 @@ function readLabels(file: PackageFile, folderName: string | undefined): Identity
     versions: versions ?? undefined,
     noticeChannel: root.values['on-incident'] ?? undefined,
     ...reading,
+    // After an error the calendars stay unknown, so that a faulty one is not also reported as missing.
+    allowed: { ...reading.allowed, calendars: root.values.calendars ?? [] },
   };
 }
 

@@ -13,6 +13,7 @@ import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
 import { anything, choice, flag, integer, matching, text, textList } from '../notations/yaml/scalars.ts';
 import { DIALECTS } from '../vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
+import { calendars } from './calendars.ts';
 import { MAX_SEARCHABLE_PATHS } from './searchable.ts';
 
 const audit: Kind<boolean> = {
@@ -83,6 +84,10 @@ export const packageFields = {
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
+  calendars: optional(
+    calendars,
+    'The open days on which timers count and fire, by the name that a timer gives as `calendar`.',
+  ),
   'on-incident': optional(placed(text), 'The channel that gets a notice of each new incident.'),
   'history-time-to-live': optional(flag, "Whether a model's `historyTimeToLive` sets its retention."),
   'unbound-tasks': optional(unboundTasks, "Whether other engines' code is refused, or goes to workers."),

@@ -61,6 +61,7 @@ import {
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
+import { setTimer } from './timers/set-timer.ts';
 import { assignUserTask, completeUserTask, describeUserTasks, updateUserTask } from './user-task-commands.ts';
 
 const REPAIRS: ReadonlySet<Stimulus['kind']> = new Set(['retry', 'move', 'modify', 'cancelCall']);
@@ -149,6 +150,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return stimulus.waitId === WAKE_UP_ID ? wakeUp(step) : fireTimer(step, stimulus);
     case 'fireTimer':
       return fireTimerEarly(step, stimulus);
+    case 'setTimer':
+      return setTimer(step, stimulus);
     case 'signal':
       return signalInstance(step, stimulus);
     case 'callError':

@@ -50,6 +50,7 @@ import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.
 import type { CallError, KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
+import { followVariables } from './timers/follow-variables.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 
@@ -62,6 +63,7 @@ export function run(step: Step, isFresh = false): AdvanceResult {
   if (step.covered !== null) markCovered(step);
   if (step.tracksRequests) addressReplies(step);
   markOpenForms(step);
+  followVariables(step);
   return step.finish();
 }
 

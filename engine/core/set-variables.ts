@@ -30,6 +30,7 @@ import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { Step } from './state/step.ts';
+import { followVariables } from './timers/follow-variables.ts';
 
 type Command = StimulusOf<'setVariables'>;
 
@@ -40,8 +41,10 @@ export function setVariables(step: Step, command: Command): AdvanceResult {
     command.elementId === undefined
       ? setAtToken(step, command)
       : setAtElement(step, command, command.elementId);
+  if (refused !== null || !isHalted(before)) return refused ?? run(step);
   // A halted instance does not continue by itself. Its conditions are evaluated with the new values when it runs again.
-  return refused ?? (isHalted(before) ? step.finish() : run(step));
+  followVariables(step);
+  return step.finish();
 }
 
 /** Returns a refusal, or null if the variables are set. */

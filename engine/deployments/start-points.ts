@@ -8,18 +8,13 @@ import {
   type StartPoint,
 } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import {
-  firstTimesOf,
-  repeatedStartOf,
-  writtenTimeOf,
-  type Schedule,
-} from '../../definitions/model/time/timer-times.ts';
+import { firstTimesOf, repeatedStartOf, writtenTimeOf } from '../../definitions/model/time/timer-times.ts';
 import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { ArmedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
 import { armTimers } from './timers/kept-timers.ts';
-import { startSchedule } from './timers/start-timer-times.ts';
+import { startSchedule, type StartSchedule } from './timers/start-timer-times.ts';
 
 /**
  * Returns the start triggers that the store arms when the package becomes active.
@@ -52,7 +47,7 @@ export function pastStartDatesOf(
 }
 
 /** The schedule of a start timer of the package, if it is a calendar cycle. */
-export function startScheduleOf(model: PackageModel, row: ArmedStartTimer): Schedule | null {
+export function startScheduleOf(model: PackageModel, row: ArmedStartTimer): StartSchedule | null {
   const node = model.processes.get(row.processId)?.nodes.get(row.startEventId);
   const event = node !== undefined && 'triggers' in node ? node.triggers[row.trigger] : undefined;
   return event?.kind === 'timer' ? startSchedule(event.timer, row.begunAtMs) : null;

@@ -59,7 +59,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByRole('heading', { name: '4711' }).waitFor();
     });
 
-    it('finds an instance by a further filter and by its short id, and fires its timer', async (test) => {
+    it('finds an instance by a further filter and by its short id, and moves and fires its timer', async (test) => {
       await admin.deploy({
         'package.yaml': 'labels: { tenant: test, module: naps, version: 1.0.0 }',
         'flows/nap.yaml': 'steps: [{ wait: { timer: P1D } }]',
@@ -73,6 +73,13 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByRole('link', { name: '4711', exact: true }).waitFor({ state: 'detached' });
       await page.getByLabel('Value, key or id').fill(instanceId.slice(-8));
       await button('Apply').click();
+      await button('Change time').click();
+      await page.getByLabel('Due at').fill('2099-01-15T12:00');
+      await page.getByRole('dialog').getByRole('button', { name: 'Change time' }).click();
+      await see('The timer was moved.');
+      const [{ dueAt }] = (await admin.instance(instanceId)).waits;
+      assert.match(dueAt, /^2099-01-1/);
+      await page.reload();
       await button('Fire now').click();
       await page.getByRole('dialog').getByRole('button', { name: 'Fire now' }).click();
       await see('The timer has fired.');

@@ -178,6 +178,7 @@ These findings prove a wrong result, a loss or a leak, so they are errors. Lint 
 | \`DEDUP_KEY_CONSTANT\`, \`ALIAS_CONSTANT\` | The key is \`="order.id"\`, which is the same for all orders. |
 | \`WAIT_HIDDEN_BY_START\` | Each message for a wait starts another instance. |
 | \`TRANSIENT_LOST\`, \`QUERY_NOT_LISTED\` | A step reads a value that is always null there. |
+| \`TIMER_IGNORES_CHANGE\` | A handler extends \`grace\` while a timer with \`after: =grace\` waits. |
 | \`UNDO_LEFT_BEHIND\` | \`compensate: all\` does not reach the refund in a called flow that has no \`inputs\`. |
 | \`ESCAPING_UNKNOWN\` | A template writes a value into a script, or into SQL, where it can alter the text around it. |
 | \`MESSAGE_ADDED_AGAIN\` | After a timeout, a loop adds the last payment to its total again. |

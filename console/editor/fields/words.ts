@@ -147,6 +147,7 @@ export const WORDS: Readonly<Record<string, ElementWords>> = {
   case: { label: 'Case', attributes: { calledElement: { label: 'Process', offers: 'processes' } } },
   compensate: { label: 'Undo options' },
   schedule: { label: 'Schedule', needs: 'timer' },
+  calendar: { label: 'Calendar' },
   validators: { label: 'Validators', needs: 'message' },
   redactors: { label: 'Redactors', needs: 'message' },
   onValidation: { label: 'Invalid messages', needs: 'message' },

@@ -5,6 +5,7 @@ import type { NameOf } from '../../api/models.ts';
 import type { Delivery, InstanceDetail, Wait } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
+import { Field, type FormValues } from '../../components/fields.tsx';
 import { formatRelative, plural } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
 import { Status, TwoLines } from '../../components/values.tsx';
@@ -90,6 +91,9 @@ function WaitItem({ instance, wait, nameOf }: { instance: InstanceDetail; wait: 
       {wait.kind === 'timer' && instance.status === 'running' && (
         <FireTimer instanceId={instance.id} wait={wait} name={name} />
       )}
+      {wait.kind === 'timer' && wait.purpose === 'event' && (
+        <MoveTimer instanceId={instance.id} wait={wait} name={name} />
+      )}
       {wait.kind === 'call' && wait.incident === 'unanswered' && (
         <ResolveWaiting instanceId={instance.id} number={wait.id} />
       )}
@@ -109,6 +113,20 @@ function FireTimer({ instanceId, wait, name }: { instanceId: string; wait: Wait;
   return (
     <Action label="Fire now" title={`Fire the timer of ${name} now`} run={fire}>
       <p>The instance goes on as if the time had come. This cannot be undone.</p>
+    </Action>
+  );
+}
+
+function MoveTimer({ instanceId, wait, name }: { instanceId: string; wait: Wait; name: string }) {
+  if (!useCan('instances:write')) return null;
+  const move = ({ at = '' }: FormValues) =>
+    post(path`/sutra/instances/${instanceId}/timers/${String(wait.id)}/set`, { at: new Date(at) }).then(
+      () => 'The timer was moved.',
+    );
+  return (
+    <Action label="Change time" title={`Change the time of ${name}`} run={move}>
+      <Field label="Due at" name="at" type="datetime-local" isRequired hint="In your own time zone." />
+      <p>A computed date keeps this time until a variable that it reads changes.</p>
     </Action>
   );
 }

@@ -143,6 +143,10 @@ export const lintCodes = {
     'An expression of a timer always gives the same value, which is not the ISO 8601 duration, date or cycle that the timer needs.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',
   ),
+  'SUTRA.LINT.TIMER_IGNORES_CHANGE': mistake(
+    'A duration or a cycle reads a variable that a parallel branch or a handler writes. It is computed once, so it would ignore the change.',
+    'Use a date (`at`), which follows its variables, or copy the value into another variable before the timer begins.',
+  ),
   'SUTRA.LINT.MONTHS_FOR_MINUTES': mistake(
     'Advice: a duration such as `P5M` is in months, where minutes are more likely.',
     'Write minutes as `PT5M`. Write months as `P0Y5M`, which gets no advice.',

@@ -101,6 +101,11 @@ export class Concurrency {
     return this.#isPair(this.#number(flowPlace(flowId)), this.#number(flowPlace(otherId)));
   }
 
+  /** Whether both nodes can have a token at once. */
+  canBeAtBoth(nodeId: string, otherId: string): boolean {
+    return this.#isPair(this.#number(nodePlace(nodeId)), this.#number(nodePlace(otherId)));
+  }
+
   #begin(): void {
     const { begins, isAdHoc } = this.#scope;
     for (const ids of begins) {

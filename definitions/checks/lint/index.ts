@@ -49,6 +49,7 @@ import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './l
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
 import { checkSchemaReferences } from './schema-references.ts';
+import { checkStaleTimers } from './stale-timers.ts';
 import { checkTransientVariables } from './transient-variables.ts';
 import { checkUnjoinedBranches } from './unjoined-branches.ts';
 import { checkUnusedBuffers } from './unused-buffers.ts';
@@ -65,6 +66,7 @@ const provingProcessChecks: readonly ProcessCheck[] = [
   checkMeetingPaths,
   checkAbbreviatedZones,
   checkTransientVariables,
+  checkStaleTimers,
   checkUndeclaredQueues,
 ];
 

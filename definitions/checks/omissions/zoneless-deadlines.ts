@@ -35,6 +35,8 @@ function ofTimer(node: FlowNode, timer: TimerDefinition): readonly Finding[] {
   const problem = `The timer of ${labelOf(node)} has no time zone`;
   const { expression, place } = timer;
   if (timer.kind === 'cycle' && timer.cycle !== null && 'text' in timer.cycle) {
+    // The calendar gives the zone.
+    if (timer.calendar !== undefined) return [];
     // The reader warns of a cron expression in a Camunda file.
     if (timer.cycle.dialect !== null || !assumesUtc(timer.cycle.text, null)) return [];
     return [

@@ -1,6 +1,7 @@
 /** A timer event has a duration, a date or a cycle, as a literal or as an expression. BPMN 2.0.2 §10.5.5. */
 import type { Place } from '../../../base/engine-error.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import type { OpenDays } from './open-days.ts';
 
 export type TimerKind = 'duration' | 'date' | 'cycle';
 
@@ -14,6 +15,8 @@ export type TimerDefinition = {
   readonly dialect?: TimerDialect;
   /** The text of a time that ends in months alone, as `P5M` does. Lint asks whether minutes were meant. */
   readonly monthsText?: string;
+  /** The timer counts, and fires on, only the open days of this calendar (open-times.ts). */
+  readonly calendar?: OpenDays;
 } & Timed<null>;
 
 /** This is the time that a timer's text or expression gives. */

@@ -9,7 +9,7 @@ import { RecentMemo } from '../../feel/temporal/recent-memo.ts';
 import { plusDate } from './calendar-text.ts';
 import { nextCronTime } from './cron-times.ts';
 import { parseCron, type Cron } from './cron.ts';
-import { DAY_MS, instantOf, LAST_DUE_AT_MS } from './local-time.ts';
+import { DAY_MS, instantOf, LAST_DUE_AT_MS, type Zone } from './local-time.ts';
 import type {
   CalendarCycle,
   CronCycle,
@@ -113,6 +113,13 @@ function timesAt(schedule: Schedule, dueAtMs: number): TimerTimes {
   const next = dueAtMs > LAST_DUE_AT_MS ? null : timeAfter(schedule, dueAtMs);
   if (next === null) return { dueAtMs, cycle: null };
   return { dueAtMs, cycle: { remaining: next.count, intervalMs: next.atMs - dueAtMs }, schedule };
+}
+
+/** Returns the first time after `afterMs`, or null. A cron expression that names no zone is read in `zone`. */
+export function timeOfSchedule(schedule: Schedule, afterMs: number, zone: Zone): number | null {
+  if (schedule.kind !== 'cron') return timeAfter(schedule, afterMs)?.atMs ?? null;
+  const cron = cronOf(schedule);
+  return nextCronTime({ ...cron, zone: cron.zone ?? zone }, afterMs);
 }
 
 /** This is the mean length of a month in the Gregorian calendar. */

@@ -163,8 +163,12 @@ export const bpmnCodes = {
   ),
   'SUTRA.BPMN.TIMER_MISSING': refusal('A timer does not have exactly one duration, date or cycle.', CORRECT),
   'SUTRA.BPMN.TIMER_INVALID': refusal(
-    'The duration, date or cycle of a timer cannot be read.',
+    'The duration, date or cycle of a timer cannot be read, or does not fit its calendar.',
     'Write a duration as PT5M, a date as 2026-05-01T09:30:00Z, a cycle as R3/PT10S or 0 2 * * * Europe/Berlin, or FEEL after "=".',
+  ),
+  'SUTRA.BPMN.CALENDAR_UNKNOWN': refusal(
+    'A timer names a calendar that the package does not have.',
+    'Correct the name, or add the calendar under `calendars` in `package.yaml`.',
   ),
   'SUTRA.BPMN.TIMER_ZONE_ASSUMED': mistake(
     'A warning: a timer in a Camunda file names no time zone. Camunda reads it in the zone of its server, and Sutra in UTC.',

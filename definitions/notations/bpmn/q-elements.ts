@@ -255,6 +255,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   exclusive: { ...ROW, owners: ['subProcess'] },
   noInput: { ...ROW, owners: ['serviceTask'] },
   schedule: { ...ROW, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
+  calendar: { ...ROW, owners: ['timerEventDefinition'], attributes: { name: required('text') } },
   request: {
     ...ROW,
     owners: ['startEvent'],

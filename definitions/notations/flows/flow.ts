@@ -93,6 +93,7 @@ export interface FlowSource {
 export interface FlowTimer {
   readonly kind: 'after' | 'at' | 'every';
   readonly value: Written;
+  readonly calendar?: Written;
 }
 
 /** The keys of a flow for the kinds of timers. */

@@ -17,6 +17,7 @@ import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { rulesOf, type Rules } from '../../model/rules.ts';
+import type { OpenDays } from '../../model/time/open-days.ts';
 import type { TimerDialect } from '../../model/time/timer-definition.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { checkGraph } from '../../notations/bpmn/check/graph.ts';
@@ -70,6 +71,8 @@ export interface BpmnOptions extends TranslateOptions {
   readonly decisions?: DecisionDirectory;
   /** These are the package's templates. By default, any name of a template is accepted. */
   readonly templates?: TemplateDirectory;
+  /** These are the package's calendars. By default, any name of a calendar is accepted. */
+  readonly calendars?: readonly OpenDays[];
   readonly isOriginalFormat?: boolean;
   /** This bounds all expressions of the file together. By default there is no limit. */
   readonly maxExpressionLength?: number;
@@ -86,6 +89,7 @@ export function* bpmnSteps(
     decisions = DecisionDirectory.empty,
     maxExpressionLength = Infinity,
     templates,
+    calendars,
     isOriginalFormat,
     ...allowed
   }: BpmnOptions,
@@ -118,6 +122,7 @@ export function* bpmnSteps(
     isCamunda7,
     maxExpressionLength,
     templates,
+    calendars,
     isOriginalFormat,
   });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
@@ -138,12 +143,14 @@ export function compileDocument(
   templates?: TemplateDirectory,
   timerDialect: TimerDialect | null = null,
   rules: Rules = rulesOf(),
+  calendars?: readonly OpenDays[],
 ): BpmnResult {
   const options = {
     timerDialect,
     decisions,
     rules,
     templates,
+    calendars,
     dialect: 'standard',
     maxExpressionLength: Infinity,
   } as const;
@@ -159,6 +166,7 @@ interface DocumentOptions {
   readonly isCamunda7?: boolean;
   readonly isForeign?: boolean;
   readonly templates?: TemplateDirectory | undefined;
+  readonly calendars?: readonly OpenDays[] | undefined;
   readonly isOriginalFormat?: boolean | undefined;
   readonly maxExpressionLength: number;
 }

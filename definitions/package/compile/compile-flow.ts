@@ -19,7 +19,7 @@ import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bp
 /** Flows have no settings of other engines, so they need no options for those. */
 export type FlowOptions = Pick<
   BpmnOptions,
-  'decisions' | 'templates' | 'stopsAtNullConditions' | 'hasStableKeys' | 'auditsPackage'
+  'decisions' | 'templates' | 'calendars' | 'stopsAtNullConditions' | 'hasStableKeys' | 'auditsPackage'
 > & {
   /** A package checks the flow's variables itself, when it knows its other files. */
   readonly isInPackage?: boolean;
@@ -42,12 +42,18 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): FlowR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  { decisions = DecisionDirectory.empty, templates, isInPackage = false, ...ofPackage }: FlowOptions = {},
+  {
+    decisions = DecisionDirectory.empty,
+    templates,
+    calendars,
+    isInPackage = false,
+    ...ofPackage
+  }: FlowOptions = {},
 ): FlowResult {
   const findings = [...found];
   const document = buildDocument(flow, findings);
   const rules = rulesOf([], ofPackage);
-  const compiled = compileDocument(document, findings, decisions, templates, null, rules);
+  const compiled = compileDocument(document, findings, decisions, templates, null, rules, calendars);
   const [process] = compiled.processes;
   const reworded = compiled.findings.map(inFlowWords);
   if (process === undefined) return { ...compiled, findings: reworded };

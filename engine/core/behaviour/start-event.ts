@@ -2,6 +2,8 @@ import type { StartEvent } from '../../../definitions/model/model.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { writeHeldPayload } from '../data/ordered-mappings.ts';
 import { armBoundaryEvents, armEventSubProcesses } from '../semantics/event-waits.ts';
+import type { Step } from '../state/step.ts';
+import { checkCalendarEnd } from '../timers/calendar-times.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
@@ -12,6 +14,7 @@ export const startEvent: Behaviour<StartEvent> = {
   enter(step, token, node) {
     const { scope } = token;
     const parent = scope.graph.process.nodes.get(node.parentId);
+    if (parent === undefined) checkStartCalendar(step, node);
     if (parent?.kind !== 'subProcess' || parent.variant.kind !== 'event') return 'done';
     // An event sub-process has no frame: its inputs are variables of its own scope.
     if (scope.graph.rules.mapsEventSubProcessInputs) takeInputs(step, token, parent);
@@ -33,3 +36,12 @@ export const startEvent: Behaviour<StartEvent> = {
     armEventSubProcesses(step, scope);
   },
 };
+
+/** A start timer has no instance that could get an incident. So it goes on after its calendar's end, and each instance fails here. */
+function checkStartCalendar(step: Step, { id, triggers }: StartEvent): void {
+  if (!triggers.every(({ kind }) => kind === 'timer')) return;
+  for (const trigger of triggers) {
+    if (trigger.kind === 'timer' && trigger.timer.calendar !== undefined)
+      checkCalendarEnd(id, trigger.timer.calendar, step.context.nowMs);
+  }
+}

@@ -24,6 +24,7 @@ import { isActivity } from '../../../definitions/model/model.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import { isSequential, outputsInOrder } from '../state/loop-facts.ts';
+import { TimerInputs } from '../timers/timer-inputs.ts';
 import { equalValues } from './value-equality.ts';
 
 export function lookUp(from: LiveScope, name: string): Value | undefined {
@@ -34,6 +35,12 @@ export function lookUp(from: LiveScope, name: string): Value | undefined {
     if (shownListOf(scope) === name) return outputsSoFar(scope);
   }
   return undefined;
+}
+
+/** Returns the scope from which a name is read, which is that of the process if no scope has it. */
+export function scopeOfVariable(from: LiveScope, name: string): LiveScope {
+  const outer = outerScope(from);
+  return outer === null || Object.hasOwn(from.variables, name) ? from : scopeOfVariable(outer, name);
 }
 
 /** Returns the name of the output collection that this run of a loop sees, if the scope is such a run. */
@@ -116,6 +123,7 @@ export function defineAny(scope: LiveScope, name: string, value: Value): void {
     (scope.writes.changes ??= []).push({ scope, name, kind });
   }
   if (scope.graph.watchedNames?.has(name) === true) noteUpdate(scope, name, value);
+  if (scope.graph.followedNames?.has(name) === true) noteTimerInput(scope, name, value);
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
     scope.variables = mergeContext(scope.variables, {});
@@ -128,6 +136,11 @@ function noteUpdate(scope: LiveScope, name: string, value: Value): void {
   const old = ownProperty(scope.variables, name);
   if (old !== undefined && equalValues(old, value)) return;
   (scope.writes.updates ??= []).push({ scope, name, kind: old === undefined ? 'create' : 'update' });
+}
+
+function noteTimerInput(scope: LiveScope, name: string, value: Value): void {
+  if (equalValues(lookUp(scope, name) ?? null, value)) return;
+  (scope.writes.timerInputs ??= new TimerInputs()).noteChange(scope.id, name);
 }
 
 /** Removes variables from exactly this scope, so that outer variables of the same names are visible again. */

@@ -32,6 +32,7 @@ import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
+import { applyNewCalendars } from '../timers/count-again.ts';
 import { changedWaits } from './changed-waits.ts';
 import { checkCompensations } from './compensations.ts';
 import { withFlowNames } from './element-map.ts';
@@ -166,6 +167,7 @@ function emitWarnings(next: Step, warnings: readonly MigrationWarning[]): void {
 }
 
 function continueMigrated(step: Step, next: Step): AdvanceResult {
+  applyNewCalendars(step, next);
   if (isHalted(next.before)) return next.finish();
   // All joins are checked again, because a join may need fewer tokens than in the old model.
   for (const scope of next.scopes.values()) next.changedScopes.add(scope);

@@ -7,7 +7,9 @@ import type {
   IntermediateCatchEvent,
   SourceDefinition,
   StartEvent,
+  TimerDefinition,
 } from '../../../definitions/model/model.ts';
+import { followedBy, mayReadClock } from '../../../definitions/model/time/following-timers.ts';
 import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts';
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
@@ -18,7 +20,7 @@ import { markOfName } from '../secrets/event-names.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { insideOf, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { TimerMemory, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 
 export type CatchEvent = StartEvent | IntermediateCatchEvent | BoundaryEvent;
@@ -115,14 +117,9 @@ export function waitForTrigger(
     case 'message':
       waitForMessage(step, holder, elementId, event.source, event.aliases, trigger);
       return;
-    case 'timer': {
-      const { scope } = siteAt(holder, elementId);
-      const isRepeated = staysOpen(scope.graph.node(elementId));
-      const times = timerTimes(step, siteOfEvent(holder, elementId), event.timer, isRepeated);
-      const dueAtMs = step.placement?.takeDueAtMs(scope, elementId);
-      waitForTime(step, holder, elementId, dueAtMs === undefined ? times : { ...times, dueAtMs }, trigger);
+    case 'timer':
+      armTimer(step, holder, elementId, event.timer, trigger);
       return;
-    }
     case 'signal':
       waitForSignal(step, holder, elementId, event, trigger);
       return;
@@ -145,15 +142,36 @@ export function waitForTrigger(
   }
 }
 
+function armTimer(
+  step: Step,
+  holder: LiveToken | LiveScope,
+  elementId: string,
+  timer: TimerDefinition,
+  trigger: number,
+): void {
+  const { scope } = siteAt(holder, elementId);
+  const isRepeated = staysOpen(scope.graph.node(elementId));
+  const times = timerTimes(step, siteOfEvent(holder, elementId), timer, isRepeated);
+  const givenMs = step.placement?.takeDueAtMs(scope, elementId);
+  const followed = followedBy(timer, scope.graph.rules);
+  waitForTime(step, holder, elementId, { ...times, dueAtMs: givenMs ?? times.dueAtMs }, trigger, {
+    ...(followed !== null && mayReadClock(followed) && { armedAtMs: step.context.nowMs }),
+    ...times.memory,
+    ...(givenMs !== undefined && (followed !== null || times.memory) && { computedMs: times.dueAtMs }),
+  });
+}
+
 export function waitForTime(
   step: Step,
   holder: LiveToken | LiveScope,
   elementId: string,
   { dueAtMs, cycle, schedule }: TimerTimes,
   trigger: number,
+  memory?: Pick<WaitOf<'timer'>, keyof TimerMemory | 'computedMs'>,
 ): void {
   const base = newWait(step, holder, elementId, trigger);
-  const wait: Wait = { kind: 'timer', ...base, dueAtMs, purpose: 'event' };
+  const wait: Wait = { kind: 'timer', ...base, dueAtMs, purpose: 'event', ...memory };
+  step.root.writes.timerInputs?.noteArmed(wait.id);
   step.addWait(holder, cycle === null ? wait : { ...wait, cycle, ...(schedule && { schedule }) });
 }
 

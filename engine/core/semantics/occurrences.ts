@@ -2,7 +2,6 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
-import { nextTimesOf } from '../../../definitions/model/time/timer-times.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, define } from '../data/scope-variables.ts';
@@ -15,8 +14,9 @@ import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
+import { awaitLaterTimes } from '../timers/later-times.ts';
 import { noteFlow } from './coverage.ts';
-import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
+import { staysOpen, waitForEvent, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
 import { takeRequest } from './replies.ts';
 
@@ -60,13 +60,9 @@ export function messageOccurs(
 export function timerOccurs(step: Step, wait: WaitOf<'timer'>): void {
   const holder = step.holderOf(wait);
   const node = nodeOf(holder, wait);
-  // A timer's row is deleted when it fires, so a cycle continues as a new wait with a new id.
   step.satisfyWait(wait);
-  step.firedDueAtMs = wait.dueAtMs;
-  const { cycle } = wait;
-  const goesOn = cycle !== undefined && staysOpen(node) && !isParallelMultiple(node);
-  const times = goesOn ? nextTimesOf({ ...wait, cycle }, step.context.nowMs) : null;
-  if (times !== null) waitForTime(step, holder, wait.elementId, times, wait.trigger ?? 0);
+  step.firedDueAtMs = Math.max(wait.dueAtMs, wait.computedMs ?? -Infinity);
+  if (staysOpen(node) && !isParallelMultiple(node)) awaitLaterTimes(step, wait);
   occur(step, wait, holder, node);
 }
 

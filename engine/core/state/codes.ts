@@ -289,6 +289,18 @@ export const coreCodes = {
     meaning: 'A timer expression did not give the duration, date or cycle that its timer needs.',
     remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
+  'SUTRA.CORE.CALENDAR_ENDED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'A timer has passed the `until` of its calendar, after which the closed days are not known.',
+    remedy: 'Deploy a version whose calendar has a later `until`, migrate the instance to it, and retry it.',
+  },
+  'SUTRA.CORE.TIMER_NOT_MOVABLE': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The timer is the timeout or retry delay of a call, or paces a loop. Nothing was changed.',
+    remedy: 'Move only a timer of the model. `sutra instance fire-timer` ends any timer early.',
+  },
   'SUTRA.CORE.ALIAS_TAKEN': {
     httpStatus: 422,
     retry: 'after-change',

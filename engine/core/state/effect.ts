@@ -221,6 +221,7 @@ export interface HistoryEffect {
     | 'started'
     | 'messageReceived'
     | 'timerFired'
+    | 'timerMoved'
     | 'entered'
     | 'completed'
     | 'interrupted'

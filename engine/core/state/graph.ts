@@ -25,6 +25,7 @@ import {
 } from '../../../definitions/model/model.ts';
 import { isReply } from '../../../definitions/model/paths.ts';
 import type { Rules } from '../../../definitions/model/rules.ts';
+import { followedNamesOf } from '../../../definitions/model/time/following-timers.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
 import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
@@ -78,6 +79,8 @@ export class Graph {
   readonly notesChanges: boolean;
   /** The variables whose updates matter to a conditional event, under `checksConditionsAtEachUpdate`. */
   readonly watchedNames: ReadonlySet<string> | null;
+  /** Maps each variable that a timer follows to the sub-processes around those timers. It is null if there is none. */
+  readonly followedNames: ReadonlyMap<string, ReadonlySet<string>> | null;
   /** Whether the process has a reply, or calls a process that may have one. */
   readonly mayReply: boolean;
   /** The ids of the events whose errors a `q:rethrow` may throw again. */
@@ -116,6 +119,7 @@ export class Graph {
     this.watchedNames = this.rules.checksConditionsAtEachUpdate
       ? new Set([...this.marks.conditions.values()].flatMap(({ names }) => names ?? []))
       : null;
+    this.followedNames = followedNamesOf(process);
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     const isSaga =
       undoesLateResults(process) ||

@@ -9,6 +9,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { InstanceMarks } from '../secrets/instance-marks.ts';
+import type { TimerInputs } from '../timers/timer-inputs.ts';
 import type { Graph } from './graph.ts';
 import { withChunk } from './long-lists.ts';
 import { hasUndoWork, Overwrites } from './overwrites.ts';
@@ -106,6 +107,8 @@ export interface Writes {
   changes: VariableChange[] | null;
   /** The same under `checksConditionsAtEachUpdate`, which notes only new values of the variables that conditions read. */
   updates: VariableChange[] | null;
+  /** This is null until the turn changes a variable that a timer follows. */
+  timerInputs: TimerInputs | null;
   /** This is null unless the instance keeps earlier values for undo steps. */
   overwrites: Overwrites | null;
   /** This is null until the instance meets a secret. */
@@ -324,6 +327,7 @@ export function loadState(
     copyUnits: 0,
     changes: null,
     updates: null,
+    timerInputs: null,
     overwrites: null,
     marks: null,
   };

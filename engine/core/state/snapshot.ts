@@ -15,6 +15,7 @@
  */
 import type { TraceContext } from '../../../base/http/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import type { StoredMarks } from '../secrets/instance-marks.ts';
@@ -341,10 +342,26 @@ export interface CallAttempt {
   readonly key: string;
 }
 
+/** A timer that follows its variables, or has a calendar, keeps these when it moves (timers/). Each is absent if it is not needed. */
+export interface TimerMemory {
+  /** The timer began at this time, which `now()` gives and from which a calendar counts. */
+  readonly armedAtMs?: number;
+  /** A non-interrupting timer has last fired for this value, or its cycle for the times up to this one. */
+  readonly firedForMs?: number;
+  /** This is the time before the calendar was applied. */
+  readonly time?: TimerTime;
+}
+
+type TimerWaitBase = WaitBase & TimerMemory;
+
 export type Wait =
-  | (WaitBase & {
+  /** A timer has no due time at present, and so no row. With `hasFailed`, its time cannot be computed (timers/follow-variables.ts). */
+  | (TimerWaitBase & { readonly kind: 'idle-timer'; readonly hasFailed?: true })
+  | (TimerWaitBase & {
       readonly kind: 'timer';
       readonly dueAtMs: number;
+      /** The model gives this time, but a command has chosen `dueAtMs`. */
+      readonly computedMs?: number;
       readonly purpose: 'event' | 'call-timeout' | 'call-retry' | 'loop';
       /** A `call-retry` timer makes this attempt when it is due. */
       readonly retry?: CallAttempt;

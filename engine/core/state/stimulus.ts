@@ -75,6 +75,8 @@ export type Stimulus =
   | { readonly kind: 'timer'; readonly waitId: number }
   /** An operator fires the timer now, whenever it is due. A cycle keeps its later times. */
   | { readonly kind: 'fireTimer'; readonly waitId: number }
+  /** An operator moves the timer. A date that follows its variables keeps this time until one of them changes. */
+  | { readonly kind: 'setTimer'; readonly waitId: number; readonly dueAtMs: number }
   /** A signal from outside the instance, which satisfies all waits for it. Only the commit reads `trace`. */
   | {
       readonly kind: 'signal';

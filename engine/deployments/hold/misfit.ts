@@ -146,6 +146,8 @@ function expectedOfWait(wait: Wait, node: FlowNode, waits: readonly Wait[]): str
     }
     case 'timer':
       return wait.purpose !== 'event' || trigger === 'timer' ? null : 'a timer';
+    case 'idle-timer':
+      return trigger === 'timer' ? null : 'a timer';
     case 'message': {
       const source = 'implementation' in node ? null : sourceOf(node, wait.trigger);
       const fits = source !== null && (source.computedName !== undefined || source.channel === wait.channel);

@@ -5,6 +5,7 @@
  * K2 An unchanged timer goes on where the replaced version left it, even if it is overdue or has fired for the last time.
  * K3 While no active version has a cycle, its times are skipped as in a pause. A date or a duration that has not fired still does.
  * K4 A past date or duration does not fire if it was moved, and has fired at its new time.
+ * K5 A timer with a calendar gets the holidays of the new version for the times that are still to come.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { startPointsOf } from '../../../definitions/model/model.ts';
@@ -72,6 +73,10 @@ function remainingTimes(
   nowMs: number,
 ): StartTimerTimes | null {
   const { pending, begunAtMs, isHandedOver } = former;
+  if (timer.calendar !== undefined && pending !== null && pending.dueAtMs > nowMs)
+    return timer.kind === 'cycle'
+      ? timesSince(timer, begunAtMs, Math.floor(nowMs))
+      : firstTimes(timer, begunAtMs);
   if (isHandedOver) return pending;
   const hasFiredInstead = (other: EarlierTimer): boolean =>
     placeOf(other) === placeOf(former) && other.pending === null && (other.firstAtMs ?? 0) > begunAtMs;

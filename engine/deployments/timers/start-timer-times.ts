@@ -4,11 +4,14 @@
  * T1 A literal time was checked when the model was compiled, so only an expression can be wrong here.
  * T2 A row stores the next time and the interval after it. The later times of a calendar cycle are computed again from the model
  * and the time at which the timer began, which give the same schedule each time.
+ * T3 The times of a timer with a calendar go on after its `until`. The instances that they start fail at once (core/behaviour/start-event.ts).
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
+import type { OpenDays } from '../../../definitions/model/time/open-days.ts';
+import { calendarMisfitOf, openTimesOf } from '../../../definitions/model/time/open-times.ts';
 import type { TimerDefinition, TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
 import {
@@ -24,12 +27,30 @@ import { kindOf } from '../../core/data/evaluate.ts';
 import { wholeMs } from '../../store/triggers/past-times.ts';
 import type { StartTimerTimes } from '../../store/triggers/start-timers.ts';
 
+/** Gives the later times of a cycle whose intervals differ. */
+export type StartSchedule =
+  | Schedule
+  | {
+      readonly kind: 'open';
+      readonly time: TimerTime;
+      readonly calendar: OpenDays;
+      readonly begunAtMs: number;
+    };
+
 /**
  * Returns the timer's first due time and its repetitions, or null if its cycle is over. A date in the past fires at once.
  * @throws EngineError SUTRA.DEPLOYMENT.START_TIMER_INVALID
  */
 export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTimes | null {
-  const times = firstTimesOf(timeOf(timer, nowMs), nowMs, repeatedStartOf(timer));
+  const time = timeOf(timer, nowMs);
+  const times =
+    timer.calendar === undefined
+      ? firstTimesOf(time, nowMs, repeatedStartOf(timer))
+      : (calendarMisfitOf(time) ?? openTimesOf(time, timer.calendar, nowMs, nowMs - 1));
+  if (typeof times === 'string') {
+    const message = `A timer that starts instances does not fit its calendar: ${times}`;
+    throw new EngineError('SUTRA.DEPLOYMENT.START_TIMER_INVALID', message, { place: timer.place });
+  }
   if (times === null) return null;
   if (!(times.dueAtMs <= LAST_DUE_AT_MS)) throw invalid(timer, 'a time after the year 9999');
   if (times.dueAtMs < FIRST_DUE_AT_MS) throw invalid(timer, 'a time too far in the past');
@@ -40,12 +61,22 @@ export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTim
 export function timesAfter(
   { dueAtMs, remaining, intervalMs }: StartTimerTimes,
   nowMs: number,
-  schedule: Schedule | null = null,
+  schedule: StartSchedule | null = null,
 ): StartTimerTimes | null {
   const cycle = intervalMs === null ? null : { remaining, intervalMs };
   if (schedule === null) return rowOf(nextTimesOf({ dueAtMs, cycle }, nowMs));
   // The database keeps microseconds, and its time may read back a fraction early.
-  return rowOf(nextTimesOf({ dueAtMs: Math.round(dueAtMs), cycle, schedule }, nowMs));
+  const firedForMs = Math.round(dueAtMs);
+  if (schedule.kind === 'open') return openTimesAfter(schedule, Math.max(nowMs, firedForMs));
+  return rowOf(nextTimesOf({ dueAtMs: firedForMs, cycle, schedule }, nowMs));
+}
+
+function openTimesAfter(
+  { time, calendar, begunAtMs }: Extract<StartSchedule, { readonly kind: 'open' }>,
+  afterMs: number,
+): StartTimerTimes | null {
+  const times = openTimesOf(time, calendar, begunAtMs, afterMs);
+  return typeof times === 'string' ? null : rowOf(times);
 }
 
 /** Returns the times that remain after the whole millisecond `afterMs`, for a timer that was armed at `begunAtMs`. */
@@ -63,6 +94,8 @@ export function timesSince(
 
 /** Returns the first time after `afterMs`, in whole milliseconds. Times that the calendar gives also count before the timer began. */
 export function startTimeAfter(timer: TimerDefinition, begunAtMs: number, afterMs: number): number | null {
+  const schedule = startSchedule(timer, begunAtMs);
+  if (schedule?.kind === 'open') return openTimesAfter(schedule, afterMs)?.dueAtMs ?? null;
   const time = timeOf(timer, begunAtMs);
   const cycle = time.kind === 'cycle' && 'kind' in time.cycle ? time.cycle : null;
   const isByCalendar = cycle !== null && (cycle.kind === 'cron' || cycle.start !== null);
@@ -71,10 +104,11 @@ export function startTimeAfter(timer: TimerDefinition, begunAtMs: number, afterM
 }
 
 /** The schedule of a calendar cycle (T2); null for any other timer. */
-export function startSchedule(timer: TimerDefinition, begunAtMs: number): Schedule | null {
+export function startSchedule(timer: TimerDefinition, begunAtMs: number): StartSchedule | null {
   if (timer.kind !== 'cycle') return null;
   try {
     const time = timeOf(timer, begunAtMs);
+    if (timer.calendar !== undefined) return { kind: 'open', time, calendar: timer.calendar, begunAtMs };
     return time.kind === 'cycle' && 'kind' in time.cycle ? scheduleOf(time.cycle, begunAtMs) : null;
   } catch (error) {
     // An earlier release may have armed the timer with an expression that is invalid today. The row's interval then applies.
@@ -88,7 +122,12 @@ export function startSchedule(timer: TimerDefinition, begunAtMs: number): Schedu
  * @throws EngineError SUTRA.DEPLOYMENT.START_TIMER_INVALID
  */
 export function timeText(timer: TimerDefinition, begunAtMs: number): string {
-  const time = timeOf(timer, begunAtMs);
+  const text = textOfTime(timeOf(timer, begunAtMs));
+  // The days are left out, so that a new holiday does not begin the timer anew.
+  return timer.calendar === undefined ? text : `${text} on open days`;
+}
+
+function textOfTime(time: TimerTime): string {
   if (time.kind === 'date') return `date ${time.dueAtMs}`;
   if (time.kind === 'duration') return `duration ${time.months ?? 0} ${time.durationMs}`;
   const { cycle } = time;

@@ -117,7 +117,7 @@ export function snapshotView(
     waits: [
       ...snapshot.waits.map((wait) => waitView(wait, null, callsOf)),
       ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id, callsOf))),
-    ],
+    ].filter((view) => view !== null),
     ...(snapshot.interruptedCalls && {
       interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
     }),
@@ -250,10 +250,13 @@ function keysView(keys: readonly AliasValue[]): readonly AliasValue[] {
   return keys.map((key) => (key.isSecret ? { ...key, value: WITHHELD_TEXT } : key));
 }
 
-function waitView(wait: Wait, partId: number | null, heldFor: HeldFor): Record<string, unknown> {
+/** Returns null for a timer without a due time, because the instance does not wait for that. */
+function waitView(wait: Wait, partId: number | null, heldFor: HeldFor): Record<string, unknown> | null {
   const { id, tokenId, scopeId = null, elementId, kind } = wait;
   const common = { id, tokenId, scopeId, elementId, partId, kind };
   switch (wait.kind) {
+    case 'idle-timer':
+      return null;
     case 'timer':
       return {
         ...common,

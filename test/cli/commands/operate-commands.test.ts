@@ -412,7 +412,7 @@ describe("the operators' commands", () => {
     });
   });
 
-  it('fire a timer that is named, or the only one', async () => {
+  it('move and fire a timer that is named, or the only one', async () => {
     const files = [
       { path: 'package.yaml', text: 'labels: { tenant: test, module: naps, version: 1.0.0 }' },
       { path: 'flows/nap.yaml', text: 'steps: [{ wait: { timer: P1D } }]' },
@@ -425,6 +425,21 @@ describe("the operators' commands", () => {
     const refused = await run(['instance', 'fire-timer', instanceId, 'other']);
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /name one of the instance's timers: \d+ at /);
+    const zoneless = await run(['instance', 'set-timer', instanceId, '--at', '2099-01-15T09:00']);
+    assert.match(zoneless.stderr, /at.* is invalid/);
+    const moved = await run([
+      'instance',
+      'set-timer',
+      instanceId,
+      'wait-p1d',
+      '--at',
+      '2099-01-15T09:00:00+01:00',
+    ]);
+    assert.equal(moved.stdout, `${instanceId}  timer moved to 2099-01-15T09:00:00+01:00\n`);
+    assert.equal(
+      (await engine.get(`/sutra/instances/${instanceId}`)).body.waits[0].dueAt,
+      '2099-01-15T08:00:00.000Z',
+    );
     assert.deepEqual(await json(['instance', 'fire-timer', instanceId]), {
       instanceId,
       status: 'completed',

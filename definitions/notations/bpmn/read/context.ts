@@ -6,6 +6,7 @@ import { collapsed, readBoolean } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { DecisionDirectory } from '../../../dmn/decision-directory.ts';
 import type { Rules } from '../../../model/rules.ts';
+import type { OpenDays } from '../../../model/time/open-days.ts';
 import type { TimerDialect } from '../../../model/time/timer-definition.ts';
 import type { TemplateDirectory } from '../../templates/template-directory.ts';
 import type { StructureCheck } from '../check/structure.ts';
@@ -24,6 +25,8 @@ export interface ReadContext {
   /** Business rule tasks find the package's decisions here. */
   readonly decisions: DecisionDirectory;
   readonly templates: TemplateDirectory;
+  /** These are the package's calendars. If they are not known, any name of a calendar is accepted. */
+  readonly calendars?: readonly OpenDays[] | undefined;
   readonly rules: Rules;
   /** If this is set, the readers also accept the constructs that Camunda 7 allows beyond BPMN. */
   readonly isCamunda7?: boolean;

@@ -4,6 +4,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import type { TimerDefinition, TimerDialect, TimerKind } from '../../../model/time/timer-definition.ts';
 import { assumesUtc, isWrittenTime, parseTimerText } from '../../../model/time/timer-text.ts';
 import { bpmnChildren, label, placeOf, type ReadContext } from './context.ts';
+import { withCalendar } from './timer-calendar.ts';
 
 const KINDS = { timeDuration: 'duration', timeDate: 'date', timeCycle: 'cycle' } as const;
 
@@ -28,7 +29,8 @@ export function readTimer(
     return null;
   }
   const dialect = context.timerDialect ?? null;
-  const timer = readTime(context, event, time.element, time.kind, dialect);
+  const plain = readTime(context, event, time.element, time.kind, dialect);
+  const timer = plain && withCalendar(context, definition, plain, time.element.text.trim());
   if (timer === null || dialect === null) return timer;
   // The dialect says how to read a computed text, and what a start in the past means.
   const isPeriod = timer.kind === 'cycle' && timer.cycle !== null && 'period' in timer.cycle;

@@ -12,8 +12,12 @@ export interface TriggerParts {
 
 const TIMES = { after: 'timeDuration', at: 'timeDate', every: 'timeCycle' } as const;
 
-export function timerOf({ make }: BuildContext, { kind, value }: FlowTimer): XmlElement {
-  return make.bpmn('timerEventDefinition', value, {}, [make.bpmnText(TIMES[kind], value)]);
+export function timerOf({ make }: BuildContext, { kind, value, calendar }: FlowTimer): XmlElement {
+  const extensions =
+    calendar === undefined
+      ? []
+      : [make.bpmn('extensionElements', calendar, {}, [make.q('calendar', calendar, { name: calendar })])];
+  return make.bpmn('timerEventDefinition', value, {}, [...extensions, make.bpmnText(TIMES[kind], value)]);
 }
 
 export function triggerOf(context: BuildContext, trigger: Trigger): TriggerParts {

@@ -310,7 +310,12 @@ function signatureEntries(flow: Flow): readonly Entry[] {
 function handlerEntries(handler: Handler): readonly Entry[] {
   const goesOn: Entry = ['continue', handler.kind !== 'error' && !handler.isInterrupting ? true : undefined];
   if (handler.kind === 'message') return [...triggerEntries(handler), goesOn];
-  if (handler.kind === 'timeout') return [[handler.timer.kind, handler.timer.value.text], goesOn];
+  if (handler.kind === 'timeout')
+    return [
+      [handler.timer.kind, handler.timer.value.text],
+      ['calendar', handler.timer.calendar?.text],
+      goesOn,
+    ];
   return [
     ['code', text(handler.code)],
     goesOn,
@@ -382,8 +387,9 @@ function triggerEntries(trigger: Trigger): readonly Entry[] {
 }
 
 /** A literal time shows its kind by its form, so it needs no key. */
-function timer({ kind, value }: FlowTimer): Yaml {
+function timer({ kind, value, calendar }: FlowTimer): Yaml {
   const written = value.text.trim();
+  if (calendar !== undefined) return mapping([kind, written], ['calendar', calendar.text]);
   const shown = TIMER_KEYS[timerKindOf(written)];
   return kind === shown && !written.startsWith('=') ? written : mapping([kind, written]);
 }

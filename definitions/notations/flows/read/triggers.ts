@@ -47,6 +47,10 @@ export const timeFields = {
     timeOrFeel,
     'A repeating interval as R3/PT10M, a cron expression as 0 2 * * * Europe/Berlin, or FEEL.',
   ),
+  calendar: optional(
+    name,
+    'A calendar of `package.yaml`. The timer counts, and fires on, only its open days.',
+  ),
 } as const;
 
 const ZONE_HINT =
@@ -60,7 +64,7 @@ export const timeRules = {
 export function timerOf(values: FieldValues<typeof timeFields>): FlowTimer | null {
   for (const kind of ['after', 'at', 'every'] as const) {
     const value = values[kind];
-    if (value !== null) return { kind, value };
+    if (value !== null) return { kind, value, ...(values.calendar && { calendar: values.calendar }) };
   }
   return null;
 }
@@ -106,6 +110,7 @@ export const waitFields = {
 
 export const triggerRules = {
   oneOf: ['channel', 'timer', 'signal', 'condition'],
+  hints: { calendar: 'write it inside the timer, as in timer: { after: P3D, calendar: office }' },
   exclusive: sourceRules,
 } as const;
 

@@ -5,6 +5,7 @@ import { requestOf } from '../../calls/guarded-calls.ts';
 import { channelsAt } from '../../semantics/send.ts';
 import type { Wait, WaitOf } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
+import { timerOf } from '../../timers/timer-waits.ts';
 import { stepWord, withMove, type Advice } from './move-advice.ts';
 import type { MigrationNote } from './note.ts';
 import { isAlike, type Progress } from './progress.ts';
@@ -95,7 +96,9 @@ function termsOf(step: Step, wait: Wait): Terms {
       ...Object.fromEntries(node.details?.settings ?? []),
     };
   if (wait.kind === 'timer') {
-    if ('triggers' in node) return { 'due time': node.triggers[wait.trigger ?? 0] };
+    // A timer that began with a calendar is counted again on the new one.
+    const timer = timerOf(step, wait);
+    if (timer !== null) return { 'due time': wait.time === undefined ? timer : { ...timer, calendar: null } };
     return wait.purpose === 'call-retry' && 'retry' in node ? { 'retry delay': node.retry } : {};
   }
   if (wait.kind !== 'call' || wait.kept !== undefined || !('implementation' in node)) return {};

@@ -1,4 +1,4 @@
-/** Commands on a running instance: start ad hoc activities, complete their sub-process, set variables, and fire timers. */
+/** Commands on a running instance: start ad hoc activities, complete their sub-process, set variables, and fire or move timers. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import * as about from '../concerns.ts';
@@ -14,6 +14,7 @@ import {
   variables,
 } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { instant } from '../runs/job-fields.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 export const instanceCommandRoutes: readonly RestRoute[] = [
@@ -105,5 +106,27 @@ export const instanceCommandRoutes: readonly RestRoute[] = [
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: (call, { instances }) =>
       answerCommand(instances, call, { kind: 'fireTimer', waitId: call.params.waitId }, call.body),
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/instances/{id}/timers/{waitId}/set',
+    concerns: about.instance,
+    grant: 'instances:write',
+    operationId: 'setTimer',
+    tag: 'instances',
+    summary:
+      'Moves a timer of the instance, which then has a new wait id. A date follows its variables again when one changes, and a cycle keeps its later times.',
+    params: waitParams,
+    body: jsonBody(
+      'SetTimerRequest',
+      object({ at: instant.describe('The new due time. A past time is due at once.'), reason, dryRun }),
+    ),
+    answers: { 200: jsonDoc('Moved.', 'CommandAnswer') },
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.BLOCKED', 'SUTRA.CORE.TIMER_NOT_MOVABLE'],
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+    handle: (call, { instances }) => {
+      const command = { kind: 'setTimer', waitId: call.params.waitId, dueAtMs: call.body.at } as const;
+      return answerCommand(instances, call, command, call.body);
+    },
   }),
 ];

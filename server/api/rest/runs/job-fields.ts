@@ -57,7 +57,7 @@ const dependency = z.preprocess(
   object({ stepId, status: nullishOr(z.enum(AFTER_STATUSES), 'SUCCEEDED') }),
 );
 
-const instant = z
+export const instant = z
   .string()
   .transform((written, context) => {
     const parsed = parseRequestInstant(written);

@@ -65,6 +65,10 @@ const IN_FLOWS = {
   CASE_NEVER_TAKEN: `steps: [{ ${cases('=a > 100', '=a > 1000')}, MARK }]`,
   TEST_ALWAYS_PASSES: `steps: [{ ${cases('=b', '=a != "x" or a != "y"')}, MARK }]`,
   TRANSIENT_LOST: `variables: { order: { transient: true } }\nsteps: [${ORDER}, { wait: { timer: PT1S } }, { call: work, input: { a: =order }, MARK }]`,
+  TIMER_IGNORES_CHANGE: `steps:
+  - set: { pause: ="R/PT1H" }
+  - try: [{ call: work }]
+    on-timeout: { every: =pause, continue: true, steps: [{ id: slower, set: { pause: ="R/P1D" } }], MARK }`,
   CALLS_RACE: 'steps: [{ parallel: { any: [[{ call: work }], [{ call: work, id: again }]] }, MARK }]',
   UNDO_LEFT_BEHIND: 'steps: [{ flow: saga, MARK }, { compensate: all }]',
   MESSAGE_ADDED_AGAIN: `steps:

@@ -493,7 +493,7 @@ table(
       '- try: [ call: a ]\n  on-timeout: ▮PT5M',
       [
         'FLOWS.VALUE_INVALID',
-        'on-timeout of try must be a mapping of id, name, audit, intended, after, at, every, continue, steps.',
+        'on-timeout of try must be a mapping of id, name, audit, intended, after, at, every, calendar, continue, steps.',
       ],
     ],
     [

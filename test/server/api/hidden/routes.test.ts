@@ -111,6 +111,7 @@ const REQUESTS = [
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
   [/\/instances\/\{id\}\/(cancel|retry|rerun)$/, dryAndReal({ reason: 'asked' })],
+  [/\/timers\/\S+\/set$/, dryAndReal({ at: '2099-01-01T00:00:00Z', reason: 'asked' })],
   [/\/fire$/, dryAndReal({ reason: 'asked' })],
   [/\/move$/, dryAndReal({ moves: [{ from: 'work', to: 'lost' }] })],
   [

@@ -259,7 +259,9 @@ export function readHandler(source: BpmnSource, draft: NodeDraft): HandlerHead |
         : null;
     }
     case 'timer': {
-      const timer = checkEvent(source, draft, kind, {}) ? readFlowTimer(source, kind.definition) : null;
+      const timer = checkEvent(source, draft, kind, { calendar: ['name'] })
+        ? readFlowTimer(source, kind.definition)
+        : null;
       return timer === null ? null : { ...head, kind: 'timeout', timer, isInterrupting };
     }
     default:
@@ -290,7 +292,7 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
         : null;
     }
     case 'timer': {
-      if (!checkEvent(source, draft, kind, { schedule: ['overlap'] })) return null;
+      if (!checkEvent(source, draft, kind, { schedule: ['overlap'], calendar: ['name'] })) return null;
       const timer = readFlowTimer(source, definition);
       const schedule = qChild(element, 'schedule');
       const overlap = schedule && attribute(source, schedule, 'overlap');
@@ -360,12 +362,18 @@ const TIMES = [
 /** Text that is not a literal time is FEEL, which a flow marks with `=`. */
 function readFlowTimer(source: BpmnSource, definition: XmlElement | null): FlowTimer | null {
   if (definition === null) return null;
+  const named = qChild(definition, 'calendar');
+  const calendar = named && attribute(source, named, 'name');
   for (const [localName, kind] of TIMES) {
     const written = childText(source, definition, localName);
     if (written !== null) {
       const value = trimmed(written);
       const isReady = value.text.startsWith('=') || isWrittenTime(kind, value.text);
-      return { kind: TIMER_KEYS[kind], value: isReady ? value : joined(value, ['=', value]) };
+      return {
+        kind: TIMER_KEYS[kind],
+        value: isReady ? value : joined(value, ['=', value]),
+        ...(calendar && { calendar }),
+      };
     }
   }
   return null;

@@ -43,6 +43,7 @@ const BY_NAME = [
 /** An option that has no meaning alone gets these beside it. */
 const NEEDS = [
   [/^call\.retry$/, { timeout: 'PT1H' }],
+  [/calendar$/, { after: 'P7D' }],
   [/on-conflict$/, { unique: true }],
   [/overlap$/, { channel: undefined, timer: 'R/PT1H' }],
   [/on-timeout\.every$/, { continue: true }],
@@ -175,6 +176,7 @@ const NAMED_FILES = [
     { 'rules/word.dmn': decisionModel(inputData(OWN_KEY) + literal('word', OWN_KEY, { inputs: [OWN_KEY] })) },
   ],
   [/^decide|validators/, { 'rules/word.dmn': decisionModel(literal('word', '{ a: 1 }'), 'word') }],
+  [/calendar$/, { 'package.yaml': `${PACKAGE}\ncalendars: { word: { zone: Europe/Berlin } }` }],
   [/redactors/, { 'redactors/word.hbs': '/other' }],
   [/form$/, { 'forms/word.json': '{ "type": "object", "properties": { "a": { "type": "string" } } }' }],
 ];
