@@ -36,6 +36,8 @@ describe('the route table', () => {
     assert.deepEqual(others.map(nameOf), [
       'POST /sutra/instances/{id}/reveal',
       'POST /engine-rest/deployment/create',
+      'PUT /engine-rest/process-instance/{id}/suspended',
+      'PUT /engine-rest/process-instance/suspended',
       'POST /engine-rest/process-instance/{id}/modification',
       'PUT /engine-rest/job/{id}/retries',
       'POST /v2/process-instances/{processInstanceKey}/modification',

@@ -41,6 +41,7 @@ const routes = routeTable(
 
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
+  [/\/instances\/\{id\}\/resume$/, ['paused']],
   [/\/requests\/\{/, ['ownRequest']],
   [/\/ad-hoc\//, ['adHoc']],
   [/\/element-instances\/\{/, ['userTask']],
@@ -110,8 +111,10 @@ const REQUESTS = [
   [/^GET \/sutra\/events/, ['?wait=false']],
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
-  [/\/instances\/\{id\}\/(cancel|retry|rerun)$/, dryAndReal({ reason: 'asked' })],
   [/\/timers\/\S+\/set$/, dryAndReal({ at: '2099-01-01T00:00:00Z', reason: 'asked' })],
+  [/\/instances\/\{id\}\/(cancel|retry|rerun|pause|resume)$/, dryAndReal({ reason: 'asked' })],
+  [/instance\/suspended$/, [{ suspended: false, processDefinitionKey: 'pay' }]],
+  [/\/suspended$/, [{ suspended: true }, { suspended: false }]],
   [/\/fire$/, dryAndReal({ reason: 'asked' })],
   [/\/move$/, dryAndReal({ moves: [{ from: 'work', to: 'lost' }] })],
   [
@@ -235,6 +238,11 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     });
     make = {
       ...made,
+      paused: async () => {
+        const id = await made.running();
+        await admin.post(`/admin/instances/${id}/pause`, {});
+        return id;
+      },
       deployment: () => deployments.active,
       definition: async () => (await admin.get('/engine-rest/process-definition/key/free')).body.id,
       decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,

@@ -77,7 +77,7 @@ const ALLOWED: [RegExp, string][] = [
     /\/(start|evaluate|evaluation)$|\/(signals|channels|messages)\/|\/(conditions|message|signal|v2\/process-instances)$/,
     'producer operator',
   ],
-  [/\/(instances|(process|element)-instances?|execution)\/\{/, 'operator'],
+  [/\/(instances|(process|element)-instances?|execution)\/\{|\/suspended$/, 'operator'],
 ];
 const allowedFor = (route): string[] =>
   (ALLOWED.find(([pattern]) => pattern.test(nameOf(route)))?.[1] ?? '').split(' ');

@@ -153,7 +153,13 @@ for (const target of postgresqlOnly()) {
         );
         // A route with an id in its path must do without a named tenant.
         const named = Object.keys(params).length > 0 ? {} : { tenant: 'zeta' };
-        const sentBody = { ...named, filter: named, keyId: named.tenant, externalTaskIds: [id] };
+        const sentBody = {
+          ...named,
+          filter: named,
+          keyId: named.tenant,
+          externalTaskIds: [id],
+          processInstanceIds: [id],
+        };
         const body = { raw: () => ({ retries: 1 }) };
         const call = { scope: null, params, query: named, sentBody, body };
         const { code } = await route.handle(call).catch((error: unknown) => error);
