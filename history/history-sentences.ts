@@ -27,6 +27,8 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
     'warn',
   ],
   messageReceived: ['message[ {messageType}] received on channel {channel}[, key {key}]', 'info'],
+  messageQueued: ['message[ {messageId}] on {channel} queued'],
+  messageDropped: ['{count} queued on {channel} and not taken'],
   messageUnbuffered: ['message[ {messageId}] taken from the buffer'],
   timerFired: ['{timer|timer fired}', 'info'],
   timerMoved: ['timer moved to {dueAt|a time for which it has already fired}', 'info'],

@@ -16,7 +16,7 @@ import type { Settings } from '../config/settings.ts';
 import { prepareChecks } from '../engine/codec/prepare-checks.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
-import { bufferingOf } from '../engine/deployments/buffering.ts';
+import { bufferingOf, mayQueue } from '../engine/deployments/buffering.ts';
 import { CeilingCheck, packageCeilings } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
@@ -348,7 +348,8 @@ function createLoops(
   meter: Meter,
   health: HealthWatch,
 ): Loops {
-  const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
+  const isInUse = (): boolean =>
+    settings.compat.camunda8 || bufferingOf(registry.live()).size > 0 || mayQueue(registry.live());
   const loops: Loops = {
     relay: new Relay({
       database,

@@ -286,6 +286,7 @@ export const deadLetters = {
 
 export const bufferedMessages = {
   correlationKey: filter('text', 'Correlation key', '--key <value>', 'Only with this correlation key.'),
+  instanceId: { ...instanceId, meaning: 'Only those that this instance has queued.' },
   channel,
   tenant,
   module: { ...module, meaning: 'Only of this module. This leaves out Camunda 8 publications.' },

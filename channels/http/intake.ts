@@ -293,6 +293,14 @@ function settledAnswer(
         detail: withoutQuote(settled.message),
         attributes: { instanceId, duplicate: isDuplicate },
       };
+    case 'interrupted':
+      return {
+        kind: 'problem',
+        status: 410,
+        code: 'SUTRA.INBOUND.HANDLER_INTERRUPTED',
+        detail: 'The handler of this message was interrupted before it replied.',
+        attributes: { instanceId, duplicate: isDuplicate },
+      };
     case 'running': {
       const statusUrl = `/sutra/instances/${instanceId}`;
       return {

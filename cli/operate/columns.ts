@@ -218,6 +218,7 @@ export const messageColumns: Columns = (nowMs) => [
   age('EXPIRES', 'expiresAt', nowMs),
   field('CHANNEL', 'channel'),
   list('KEYS', 'correlationKeys'),
+  field('INSTANCE', 'instanceId'),
   list('RECEIVED BY', 'receivedBy'),
 ];
 

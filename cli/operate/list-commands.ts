@@ -156,7 +156,7 @@ const commands: readonly ListCommand[] = [
   },
   {
     name: 'message list',
-    description: 'List buffered messages, oldest first.',
+    description: 'List buffered and queued messages, oldest first.',
     route: messageList,
     filters: filtersOf(lists.bufferedMessages),
     columns: messageColumns,

@@ -114,6 +114,14 @@ export const retentionRows = {
     min: 1,
     max: 100_000,
     meaning:
-      'The most waiting messages with the same channel, type and keys. A further one is refused with 429.',
+      'The most messages with the same channel, type and keys that wait for an instance. A further one is refused with 429.',
+  },
+  'sutra.buffer.max-per-instance': {
+    field: 'buffer.maxPerInstance',
+    kind: 'integer',
+    default: '100000',
+    min: 1,
+    max: 10_000_000,
+    meaning: 'The most messages in the mailbox of one instance. A further one is refused with 429.',
   },
 } as const satisfies SettingRows;

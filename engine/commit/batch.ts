@@ -365,6 +365,7 @@ async function carry(
     largeValues: options.largeValues,
     valueIds: state.valueIds,
     buffering: bufferingOf(options.liveDeployments()),
+    maxBufferMs: options.bufferLimits.maxDurationMs,
   });
   // An `await` here would keep everything that was read and applied in memory until the commit ends.
   return writing.then((written) => ({ answers, written, instances, spans, warned }));

@@ -118,6 +118,7 @@ export class Triage {
       cause: turn.cause ?? null,
       isDry: turn.isDry === true,
       buffer: turn.buffer ?? null,
+      mail: settles?.kind === 'sent' ? turn.mail && { ...turn.mail, atMs: settles.sentAtMs } : turn.mail,
       sequence: turn.sequence,
     };
     if (settles === null) return plain;
@@ -154,7 +155,9 @@ export class Triage {
       return { key: settles.id, holds: this.#locked.deadLetterIds.has(settles.id) };
     }
     if (settles.kind === 'buffered') {
-      return { key: settles.id, holds: this.#locked.buffered.get(settles.id) === settles.receiverCount };
+      const row = this.#locked.buffered.get(settles.id);
+      const holds = row?.receiverCount === settles.receiverCount && row.ownerId === settles.ownerId;
+      return { key: settles.id, holds };
     }
     const key = timerText(settles);
     return { key, holds: this.#locked.timers.has(key) };

@@ -39,6 +39,7 @@ import { isHalted } from './halt.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
 import { beginSeries } from './keys/places.ts';
 import { resolveCall, takeLateReport, wakeUp } from './late-reports.ts';
+import { keepOrder, withQueueKeys, askForNext } from './mailbox/next-event.ts';
 import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
 import { modify } from './modify.ts';
@@ -128,10 +129,14 @@ function apply(
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
+    step.closeMailbox = askForNext;
     readStoredDoubts(step);
-    const keyed = withStoredKey(step, stimulus);
+    const keyed = withQueueKeys(step, withStoredKey(step, stimulus));
     step.stimulus = keyed;
-    const held = resolutionRefusal(step, keyed) ?? (isHalted(snapshot) ? meetBarrier(step, keyed) : null);
+    const held =
+      resolutionRefusal(step, keyed) ??
+      keepOrder(step, keyed) ??
+      (isHalted(snapshot) ? meetBarrier(step, keyed) : null);
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
@@ -148,6 +153,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return receiveMessage(step, stimulus);
     case 'timer':
       return stimulus.waitId === WAKE_UP_ID ? wakeUp(step) : fireTimer(step, stimulus);
+    case 'queueHead':
+      throw new InvariantError('the mailbox has not taken its own stimulus');
     case 'fireTimer':
       return fireTimerEarly(step, stimulus);
     case 'setTimer':

@@ -171,7 +171,7 @@ function receivePublication(
   return run(step);
 }
 
-function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceResult {
+export function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceResult {
   const text = `instance ${instanceId} does not wait for this message on channel ${channel}`;
   return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
 }

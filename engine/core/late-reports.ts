@@ -40,9 +40,7 @@ import type { Stimulus } from './state/stimulus.ts';
 
 /** Applies a stimulus that reports the outcome of an interrupted call. Returns null if it concerns no such call. */
 export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | null {
-  const call = step.interruptedCalls?.all.find(
-    (each) => lacksOutcome(each) && concerns(step, stimulus, each),
-  );
+  const call = lateCallOf(step, stimulus);
   if (call === undefined) return null;
   if (stimulus.kind === 'message') {
     const scope = scopeOfCall(step, call);
@@ -59,13 +57,17 @@ export function takeLateReport(step: Step, stimulus: Stimulus): AdvanceResult | 
   return runUnlessHalted(step);
 }
 
+export function lateCallOf(step: Step, stimulus: Stimulus): InterruptedCall | undefined {
+  return step.interruptedCalls?.all.find((each) => lacksOutcome(each) && concerns(step, stimulus, each));
+}
+
 function concerns(step: Step, stimulus: Stimulus, call: InterruptedCall): boolean {
   // An attempt that ends without a result sets a timer under the call's own id.
   if (stimulus.kind === 'timer')
     return call.timer !== null && [call.id, call.timer.id].includes(stimulus.waitId);
   if (stimulus.kind === 'callError' || stimulus.kind === 'callFailed')
     return stimulus.key === call.idempotencyKey;
-  if (stimulus.kind !== 'message' || stimulus.processes !== undefined) return false;
+  if (stimulus.kind !== 'message' || (stimulus.processes ?? stimulus.dequeued) !== undefined) return false;
   const { key, channel, aliases, message } = stimulus;
   if (key === call.idempotencyKey) return channel === call.channel || channel === call.requestChannel;
   if (channel !== call.channel || !shareAlias(call.aliases, aliases)) return false;

@@ -45,7 +45,6 @@ import { isOwnRepeat } from '../store/instances/submissions.ts';
 import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
-import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { asReplay, hasKey, KeyContents } from '../turns/key-contents.ts';
 import { addressedTarget, inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
@@ -67,8 +66,9 @@ import { planCompletion } from './completion-plan.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
-import { asHeld, asUnawaited, BufferedRequests, unawaited } from './held/buffered-requests.ts';
+import { BufferedRequests, unawaited } from './held/buffered-requests.ts';
 import { awaitedBy, InstanceWatch } from './held/instance-watch.ts';
+import { heldKeyOf, storageOf, storageOfStored } from './held/message-storage.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
@@ -191,6 +191,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);
         this.deadLetters.counted({ kept: written.letters, dropped: [] });
+        this.buffer.hasKept ||= written.hasBufferChecks;
         options.committed(written);
       },
       tracer: options.tracer ?? null,
@@ -385,7 +386,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       await recordLateCallback(this.#options, request.targets, answer.error.code);
     const outcome =
       answer.kind === 'buffered'
-        ? this.#buffered(answer, heldKey)
+        ? this.#buffered(answer, answer.isPaused ? null : heldKey())
         : this.#outcome(answer, ackMode, request, requestId);
     if (!outcome.isDuplicate || request.submissionId === undefined) return outcome;
     const bufferedId = outcome.instanceId === null ? outcome.messageId : undefined;
@@ -506,17 +507,14 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const content = this.contents.ofMessage(route, delivery, plain);
     const plan = { shardKey, dedup, submissionId, settles: null, targets, isBroadcast, isImpatient };
     const request = content === undefined ? plan : { content, ...plan };
-    const { maxDurationMs } = this.#options.settings.buffer;
-    const mayBuffer = arrival === 'awaited' || arrival === 'unawaited';
-    let buffer = mayBuffer
-      ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs, storedKey)
-      : null;
-    const isHeld = requestId !== null && route.channel.bufferMs !== undefined;
-    if (buffer !== null && isHeld) buffer = asHeld(buffer);
-    if (buffer !== null && !isAwaited && ackMode === 'on-complete') buffer = asUnawaited(buffer);
+    const maxKeepMs = this.#options.settings.buffer.maxDurationMs;
+    const isUnawaited = !isAwaited && ackMode === 'on-complete';
+    const options = { budget, fallbackKey: storedKey, maxKeepMs, isUnawaited };
+    const mayStore = arrival === 'awaited' || arrival === 'unawaited';
+    const storage = mayStore ? storageOf(route, delivery, keyed, targets, options) : null;
     return {
-      heldKey: isHeld ? inboxKeyOf(route, buffer?.message.dedupKey ?? null) : null,
-      request: buffer === null ? request : { buffer, ...request },
+      heldKey: () => (requestId === null ? null : heldKeyOf(route, storage)),
+      request: storage === null ? request : { ...storage, ...request },
       ackMode,
       requestId,
       orderValues: () => orderValuesOf(route, starts, targets, keyed, this.#budget()),
@@ -526,7 +524,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   async #bufferedRequest(message: StoredMessage): Promise<TurnRequest> {
     if (message.module === '') return publicationRequest(this.#publicationDeps(), message, 0, message);
     const { request } = await this.#prepare(this.#routeOf(message), message, 'stored', message.dedupKey);
-    return { buffer: { message, keepMs: 0, position: message.position, inboxKeys: null }, ...request };
+    return { ...storageOfStored(message), ...request };
   }
 
   #publicationDeps(): PublicationDeps {

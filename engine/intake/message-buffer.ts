@@ -5,12 +5,15 @@
  * U2 A message that is given up becomes a dead letter in the transaction that deletes it, even beyond their limit, at
  *    which the buffer takes no new one. Only a publication may just go: once it was received, or its time to live is over.
  * U3 A message that is refused permanently is given up at once, so that it does not block its queue.
+ * U4 Every check of a mailbox ends with a turn of its instance, so the instance never waits for a message that has gone.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import { markedLike } from '../../base/new-id.ts';
 import { isTooEarly } from '../commit/apply/buffered-turns.ts';
+import type { Acceptance, Dequeued } from '../core/mailbox/mailbox.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
   countBufferedMessages,
@@ -20,13 +23,26 @@ import {
   recheckBufferedMessages,
   type BufferCheck,
 } from '../store/buffer/checks.ts';
-import { deleteBufferedMessages, readBufferedMessage, type StoredMessage } from '../store/buffer/messages.ts';
+import {
+  deleteQueuedMessages,
+  mailboxCheckOf,
+  readQueuedHead,
+  type MailboxCheck,
+} from '../store/buffer/mailboxes.ts';
+import {
+  deleteBufferedMessages,
+  readBufferedMessage,
+  type MailboxPlace,
+  type QueueName,
+  type StoredMessage,
+} from '../store/buffer/messages.ts';
 import { insertDeadLetters } from '../store/dead-letters.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
-import { isPermanentMessageRefusal, messageLetter } from '../turns/dead-letter.ts';
+import { isPermanentMessageRefusal, messageLetter, isPermanentRefusal } from '../turns/dead-letter.ts';
 import type { BufferPort, BufferSweep, SettledTurn } from '../turns/ports.ts';
-import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+import { instanceTarget } from '../turns/turn-answers.ts';
+import { turnFor, type BufferedAnswer, type SubmitTurn, type TurnRequest } from '../turns/turn.ts';
 import type { LetterCounts } from './dead-letter-report.ts';
 
 export interface MessageBufferOptions {
@@ -59,6 +75,8 @@ export class MessageBuffer implements BufferPort {
   /** Many checks are handled at once, and their bodies may not fit into the heap together. */
   readonly #bodies = new MemoryGate(heapLimits.requestBytes);
   #waitingCount = 0;
+  /** A commit of this replica has changed the buffer or a mailbox. */
+  hasKept = false;
 
   constructor(options: MessageBufferOptions) {
     this.#options = options;
@@ -73,18 +91,59 @@ export class MessageBuffer implements BufferPort {
   /** Tries the oldest message of each buffer queue. It stops once one leaves, because its successor may be older than the rest. */
   async check(check: BufferCheck): Promise<SettledTurn> {
     const { database } = this.#options;
+    const ofMailbox = mailboxCheckOf(check.lookupKey);
+    if (ofMailbox !== null) return this.#checkMailbox(check, ofMailbox);
     let hasLeft = false;
     for (const { id, bodyBytes } of await readBufferHeads(database, check)) {
       const leave = await this.#bodies.enter(bodyBytes);
       const outcome = await this.#deliver(id).finally(leave);
       if (outcome === 'busy') return 'busy';
-      hasLeft = outcome === 'left';
+      hasLeft = outcome !== 'stays';
       if (!hasLeft) continue;
       this.#options.left(id);
       break;
     }
     await finishBufferChecks(database, check, hasLeft);
     return 'done';
+  }
+
+  async #checkMailbox(check: BufferCheck, { number, ...queue }: MailboxCheck): Promise<SettledTurn> {
+    const outcome =
+      number === null ? await this.#dropQueue(queue) : await this.#deliverQueued({ number, ...queue });
+    if (outcome === 'busy') return 'busy';
+    await finishBufferChecks(this.#options.database, check, outcome === 'more');
+    return 'done';
+  }
+
+  async #dropQueue(queue: QueueName): Promise<'more' | 'done'> {
+    const remove = (runner: StatementRunner): Promise<readonly StoredMessage[]> =>
+      deleteQueuedMessages(runner, queue, EXPIRY_BATCH);
+    const dropped = await this.#giveUp(remove, (message) => unreachable(message, queue));
+    if (dropped.length === 0) return 'done';
+    this.#count('refused', dropped.length);
+    for (const { id } of dropped) this.#options.left(id);
+    return 'more';
+  }
+
+  async #deliverQueued(place: MailboxPlace): Promise<'done' | 'busy'> {
+    const queued = await readQueuedHead(this.#options.database, place);
+    if (queued === null) return this.#tellHead(place, null);
+    const { head, next, bodyBytes } = queued;
+    const dequeued = { queueId: place.queueId, number: place.number, head, next };
+    const leave = await this.#bodies.enter(bodyBytes);
+    const outcome = await this.#deliver(head.id, dequeued).finally(leave);
+    if (outcome === 'busy') return 'busy';
+    if (outcome !== 'stays') this.#options.left(head.id);
+    return outcome === 'taken' ? 'done' : this.#tellHead(place, outcome === 'stays' ? head : null);
+  }
+
+  /** Tells an instance the time of a queue's first message, or with null that it has gone. It ignores what it knows. */
+  async #tellHead({ instanceId, ...place }: MailboxPlace, head: Acceptance | null): Promise<'done' | 'busy'> {
+    const answer = await this.#options.submit(
+      turnFor(instanceTarget(instanceId, { kind: 'queueHead', ...place, head })),
+    );
+    if (answer.kind === 'refused' && !isPermanentRefusal(answer.error)) throw answer.error;
+    return answer.kind === 'busy' ? 'busy' : 'done';
   }
 
   async sweep(): Promise<BufferSweep> {
@@ -102,39 +161,44 @@ export class MessageBuffer implements BufferPort {
 
   /** @throws EngineError SUTRA.BUFFER.NOT_FOUND */
   async discard(id: string): Promise<void> {
-    if ((await deleteBufferedMessages(this.#options.database, [id])) === 0) {
+    const [deleted] = await deleteBufferedMessages(this.#options.database, [id]);
+    if (deleted === undefined) {
       throw new EngineError('SUTRA.BUFFER.NOT_FOUND', `There is no buffered message ${id}.`, {
         attributes: { messageId: id },
       });
     }
     this.#count('discarded', 1);
     this.#options.log.info('buffer.discarded', { messageId: id });
+    // The instance would learn of it later anyway, but until then a corrected message might find no room.
+    if (deleted.place !== null) await this.#tellHead(deleted.place, null);
   }
 
-  /** Returns `left` if the message was delivered or given up, and `busy` if it has changed or it or an instance is locked. */
-  async #deliver(id: string): Promise<'left' | 'stays' | 'busy'> {
-    const { database, requestOf, submit } = this.#options;
-    const message = await readBufferedMessage(database, id);
-    if (message === null) return 'busy';
+  /** Returns `left` if the message has gone without being taken, and `busy` if it has changed or it or an instance is locked. */
+  async #deliver(id: string, dequeued?: Dequeued): Promise<'taken' | 'left' | 'stays' | 'busy'> {
+    const message = await readBufferedMessage(this.#options.database, id);
+    if (message === null || (message.place === null) !== (dequeued === undefined)) return 'busy';
+    const { place, receivedBy, causeId } = message;
     try {
-      const detail = { messageId: id };
-      const answer = await submit({
-        ...(await requestOf(message)),
+      const request = await this.#options.requestOf(message);
+      const answer = await this.#options.submit({
+        ...(place && dequeued ? toOwner(request, message, place.instanceId, dequeued) : request),
         settles: {
           kind: 'buffered',
           id,
-          receiverCount: message.receivedBy.length,
-          causeId: message.causeId ?? id,
+          receiverCount: receivedBy.length,
+          ownerId: place?.instanceId ?? null,
+          causeId: causeId ?? id,
         },
-        cause: { event: 'messageUnbuffered', elementId: null, detail },
+        cause: { event: 'messageUnbuffered', elementId: null, detail: { messageId: id } },
       });
       if (answer.kind === 'refused') throw answer.error;
       if (answer.kind === 'busy' || answer.kind === 'gone') return 'busy';
-      if (answer.kind === 'applied') this.#count('delivered', 1);
-      return 'left';
+      if (answer.kind !== 'applied') return 'left';
+      this.#count('delivered', 1);
+      return 'taken';
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (isTooEarly(error) || passingCodes.has(error.code)) return 'stays';
+      if (place === null ? mayPass(error) : error.code === 'SUTRA.CORE.WAIT_GONE') return 'stays';
       if (!isPermanentMessageRefusal(error) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE') throw error;
       await this.#refuse(message, error);
       return 'left';
@@ -143,7 +207,7 @@ export class MessageBuffer implements BufferPort {
 
   async #refuse(message: StoredMessage, refusal: EngineError): Promise<void> {
     const remove = async (runner: StatementRunner): Promise<readonly StoredMessage[]> =>
-      (await deleteBufferedMessages(runner, [message.id])) === 0 ? [] : [message];
+      (await deleteBufferedMessages(runner, [message.id])).length === 0 ? [] : [message];
     const reason = message.receivedBy.length === 0 ? refusal : null;
     if ((await this.#giveUp(remove, () => reason)).length > 0) this.#count('refused', 1);
   }
@@ -175,6 +239,28 @@ export class MessageBuffer implements BufferPort {
   }
 }
 
+/** A queued message goes to its instance, whatever has been deployed since it came. Its queue has the keys that find the wait. */
+function toOwner(
+  { mail: _, ...request }: TurnRequest,
+  { channel, dedupKey }: StoredMessage,
+  instanceId: string,
+  dequeued: Dequeued,
+): TurnRequest {
+  const routed = request.targets[0]?.stimulus;
+  const message = routed?.kind === 'message' || routed?.kind === 'start' ? routed.message : null;
+  if (message === null) throw new InvariantError('a queued message has no target');
+  const target = instanceTarget(instanceId, {
+    kind: 'message',
+    channel,
+    key: null,
+    aliases: [],
+    dequeued,
+    message,
+  });
+  // A message for several instances has recorded its key when it came, and each mailbox has a copy without one.
+  return { ...request, ...turnFor(target), dedup: dedupKey === null ? null : request.dedup };
+}
+
 function isPublication({ module }: StoredMessage): boolean {
   return module === '';
 }
@@ -184,4 +270,13 @@ function expiry(message: StoredMessage): EngineError | null {
   const { id, channel } = message;
   const text = `The buffered message ${id} on channel ${channel} expired before an instance waited for it.`;
   return new EngineError('SUTRA.BUFFER.EXPIRED', text);
+}
+
+function unreachable({ id, channel }: StoredMessage, { instanceId }: QueueName): EngineError {
+  const text = `The message ${id} on channel ${channel} was queued for instance ${instanceId}, which can no longer take it.`;
+  return new EngineError('SUTRA.BUFFER.UNREACHABLE', text);
+}
+
+function mayPass(refusal: EngineError): boolean {
+  return isTooEarly(refusal) || passingCodes.has(refusal.code);
 }

@@ -392,6 +392,8 @@ export type InstanceOutcome =
   /** The status is absent if the instance has gone without a record of how it ended, as after an erasure. */
   | { readonly kind: 'ended'; readonly status?: 'completed' | 'terminated' }
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
+  /** The handler that took the message was interrupted before it replied. */
+  | { readonly kind: 'interrupted' }
   /** The instance was still running when the wait ended. */
   | { readonly kind: 'running' };
 

@@ -112,6 +112,7 @@ import * as hiddenKeys from './migrations/0109-hidden-keys.ts';
 import * as senderMarks from './migrations/0110-sender-marks.ts';
 import * as recordMarks from './migrations/0111-record-marks.ts';
 import * as pausedInstances from './migrations/0112-paused-instances.ts';
+import * as mailboxes from './migrations/0113-mailboxes.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -249,4 +250,5 @@ export const migrations: readonly Migration[] = [
   senderMarks,
   recordMarks,
   pausedInstances,
+  mailboxes,
 ];

@@ -1,9 +1,10 @@
-/** Plans for messages that may be buffered: those of a channel with `buffer`, and Camunda 8 publications. */
+/** Plans for messages that may be buffered: those of a channel with `buffer`, those that a mailbox keeps, and Camunda 8 publications. */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { isKeyOfCall } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
+import { correlates } from '../deployments/buffering.ts';
 import { matchStarts, type ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
@@ -11,23 +12,42 @@ import { queueKeyOf, storableKey, waitKeyOf } from './buffer-keys.ts';
 import { aliasTarget, keyedTargets, startTargets } from './message-targets.ts';
 import type { AliasTarget, BufferPlan, StartTarget, Target } from './turn.ts';
 
+/**
+ * Returns for how long a message of the channel may wait for an instance. A start that correlates needs no `buffer`: its message
+ * may come just before the instance ends, and then starts the next one.
+ */
+export function keepMsOf({ channel, starts, hasMessageWaits }: ChannelRoute, maxKeepMs: number): number {
+  if (!hasMessageWaits) return 0;
+  // The operator may have lowered the ceiling since the deployment; `CeilingCheck` logs that.
+  if (channel.bufferMs !== undefined) return Math.min(channel.bufferMs, maxKeepMs);
+  return starts.some(correlates) ? maxKeepMs : 0;
+}
+
+/** Whether a wait that is not a call's could take the message. */
+export function mayBeQueued(route: ChannelRoute, targets: readonly Target[]): boolean {
+  if (!route.hasMessageWaits || (route.hasCallWaits && targets.some(echoesCall))) return false;
+  return targets.some((target) => target.kind !== 'start' && !echoesCall(target));
+}
+
 /** Returns null if the message has no key that a later wait could have, because keeping it would be pointless. */
 export function channelBufferPlan(
   route: ChannelRoute,
   { headers, contentType, body }: InboundDelivery,
   message: InboundMessage,
   budget: TurnBudget,
-  maxKeepMs: number,
-  fallbackKey: string | null,
+  {
+    id,
+    keepMs,
+    fallbackKey,
+  }: { readonly id: string; readonly keepMs: number; readonly fallbackKey: string | null },
 ): BufferPlan | null {
   const { tenant, module, channel } = route;
-  if (channel.bufferMs === undefined || !route.hasMessageWaits) return null;
   const keys = laterKeys(route, message, budget);
   if (keys.length === 0) return null;
   const values = [...new Set(keys.map(([, value]) => value))];
   return {
     message: {
-      id: newId(),
+      id,
       tenant,
       module,
       channel: channel.name,
@@ -44,8 +64,7 @@ export function channelBufferPlan(
       mayStart: [],
       receivedBy: [],
     },
-    // The operator may have lowered the ceiling since the deployment; `CeilingCheck` logs that.
-    keepMs: Math.min(channel.bufferMs, maxKeepMs),
+    keepMs,
     position: null,
     inboxKeys: null,
   };

@@ -186,6 +186,14 @@ export const intakeCodes = {
     meaning: "A broker's message was too large to take or to keep. Its dead letter has only the headers.",
     remedy: 'Have the sender send a smaller message, and discard the dead letter. Or retry it with a body.',
   },
+  'SUTRA.INBOUND.HANDLER_INTERRUPTED': {
+    httpStatus: 410,
+    retry: 'after-change',
+    meaning:
+      'A handler took the message, and a deadline, another event or an operator interrupted it before it replied. Some of its steps may have run.',
+    remedy:
+      'Read the history of the instance to see how far the handler came. A repetition with the same key gets this answer again.',
+  },
   'SUTRA.INBOUND.BUFFER_FULL': {
     httpStatus: 429,
     retry: 'safe',
@@ -207,6 +215,14 @@ export const intakeCodes = {
     meaning: 'A buffered message expired before an instance waited for it. It is now a dead letter.',
     remedy:
       'Retry the dead letter when the instance waits, or discard it. If this is common, use a longer buffer.',
+  },
+  'SUTRA.BUFFER.UNREACHABLE': {
+    httpStatus: 410,
+    retry: 'after-change',
+    meaning:
+      'A message was queued for an instance, which has since ended or passed every wait for it. It is now a dead letter.',
+    remedy:
+      'Decide what the message still means, as for a payment that came too late. Then discard or retry it.',
   },
   'SUTRA.BUFFER.NOT_TAKEN': {
     httpStatus: 410,

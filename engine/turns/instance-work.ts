@@ -11,11 +11,13 @@ import { traceOf, type TraceContext } from '../../base/http/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
+import type { MailboxEffect } from '../core/mailbox/mailbox.ts';
 import type {
   AliasEffect,
   CalledInstanceEffect,
   Effect,
   HistoryEffect,
+  ReplyEffect,
   SendEffect,
   WarningEffect,
 } from '../core/state/effect.ts';
@@ -39,6 +41,8 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'cancelling',
   'undoLeft',
 ]);
+
+const INTERRUPTED: StoredReply = { contentType: '', headers: {}, bodyBase64: '', isInterrupted: true };
 
 export interface JournalEntry {
   readonly event: string;
@@ -101,6 +105,7 @@ export class InstanceWork {
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
   timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
+  mailboxEffects: MailboxEffect[] | null = null;
   /** The other deployments whose processes the instance has called. */
   calls: Set<string> | null = null;
   /** This maps the call id of each called instance that has changed to its change. */
@@ -233,14 +238,16 @@ export class InstanceWork {
         this.block = effect;
         return;
       case 'timerSet':
-        (this.timersSet ??= new Map()).set(effect.waitId, effect);
-        return;
       case 'timerCleared':
-        if (this.timersSet?.delete(effect.waitId) !== true)
-          (this.timersCleared ??= new Set()).add(effect.waitId);
+        this.#changeTimer(effect);
         return;
       case 'aliasSet':
         this.aliases.push(effect);
+        return;
+      case 'messageQueued':
+      case 'messageDue':
+      case 'queueDropped':
+        (this.mailboxEffects ??= []).push(effect);
         return;
       case 'deploymentCalled':
         if (effect.deploymentId !== this.origin.deploymentId)
@@ -261,6 +268,7 @@ export class InstanceWork {
         // The batch's `RecordView` and `Publication` handle the first two, and the snapshot already has the status.
         return;
       case 'reply':
+      case 'requestsInterrupted':
         this.#reply(effect);
         return;
       case 'history':
@@ -268,6 +276,12 @@ export class InstanceWork {
         this.#record(effect, entries);
         return;
     }
+  }
+
+  #changeTimer(effect: Extract<Effect, { readonly kind: 'timerSet' | 'timerCleared' }>): void {
+    const { waitId } = effect;
+    if (effect.kind === 'timerSet') (this.timersSet ??= new Map()).set(waitId, effect);
+    else if (this.timersSet?.delete(waitId) !== true) (this.timersCleared ??= new Set()).add(waitId);
   }
 
   #changeCall(effect: CallEffect, entries: JournalEntry[]): void {
@@ -321,18 +335,22 @@ export class InstanceWork {
     else this.sends[index] = { ...send, deploymentId, processId, elementId, terminalWait };
   }
 
-  #reply(effect: Extract<Effect, { kind: 'reply' }>): void {
+  #reply(effect: Extract<Effect, { kind: 'reply' | 'requestsInterrupted' }>): void {
     const { requestIds = [START_REQUEST] } = effect;
     const openIds = requestIds.filter((id) => this.replies?.has(id) !== true);
     if (openIds.length === 0) return;
-    const encoded = encodeBody(effect.contentType, effect.body);
-    const reply = {
-      contentType: encoded.contentType,
-      headers: effect.headers,
-      bodyBase64: Buffer.from(encoded.body).toString('base64'),
-    };
+    const reply = effect.kind === 'reply' ? storedReplyOf(effect) : INTERRUPTED;
     for (const id of openIds) (this.replies ??= new Map()).set(id, reply);
   }
+}
+
+function storedReplyOf({ contentType, headers, body }: ReplyEffect): StoredReply {
+  const encoded = encodeBody(contentType, body);
+  return {
+    contentType: encoded.contentType,
+    headers,
+    bodyBase64: Buffer.from(encoded.body).toString('base64'),
+  };
 }
 
 function withoutParts({ parts: _, ...snapshot }: Snapshot): Snapshot {

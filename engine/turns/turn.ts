@@ -6,6 +6,7 @@
  * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
 import type { EngineError } from '../../base/engine-error.ts';
+import type { Envelope } from '../core/mailbox/mailbox.ts';
 import type { Secrets } from '../core/secrets/mark-types.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
@@ -135,6 +136,7 @@ export interface BufferedSettlement {
   readonly kind: 'buffered';
   readonly id: string;
   readonly receiverCount: number;
+  readonly ownerId: string | null;
   readonly causeId: string;
 }
 
@@ -214,6 +216,12 @@ export interface BufferPlan {
   readonly inboxKeys: readonly TurnKey[] | null;
 }
 
+/** Lets the mailbox of an instance keep the turn's message. */
+export interface Mail extends Envelope {
+  /** Builds the stored form of the message, which few messages need. It gives the same plan each time. */
+  readonly plan: () => BufferPlan;
+}
+
 export interface TurnKey extends InboxKey {
   /** The channel or one of its starts has a `dedup-key`, so a person may have entered this key, also in another version (`request-note.ts`). */
   readonly isShared?: true;
@@ -238,6 +246,7 @@ export interface TurnRequest {
   readonly cause?: JournalEntry;
   /** The turn has a plan if its message may be buffered, comes out of the buffer, or is a publication. */
   readonly buffer?: BufferPlan;
+  readonly mail?: Mail;
   readonly sequence?: PlaceInSequence;
   /** The turn answers `busy` at once, because its sender retries it. */
   readonly isImpatient?: boolean | undefined;
@@ -265,12 +274,14 @@ export interface InstanceAfterTurn {
   readonly warnings: readonly (HistoryEffect | WarningEffect)[] | null;
 }
 
-/** No instance has received the message yet; it is in the buffer. */
+/** No instance has taken the message yet. It is in the buffer, or in the mailbox of its instance. */
 export interface BufferedAnswer {
   readonly kind: 'buffered';
   readonly messageId: string;
   /** The buffer already held the message. */
   readonly isDuplicate: boolean;
+  /** The message is in the mailbox of a paused instance, so its sender need not wait for a reply. */
+  readonly isPaused?: true;
 }
 
 export type TurnAnswer =

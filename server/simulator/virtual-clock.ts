@@ -95,7 +95,7 @@ export class VirtualClock {
     const canBuffer = bufferingOf(parts.registry.live()).size > 0;
     for (let round = 0; round < maxRounds; round += 1) {
       // The buffer comes first, so that a buffered message reaches its wait before a worker or a service can end that wait.
-      if (canBuffer && (await this.#due.runBuffer())) continue;
+      if ((canBuffer || parts.intake.buffer.hasKept) && (await this.#due.runBuffer())) continue;
       const hasSent = await this.deliveries.run();
       const hasFired = await this.#due.run();
       const hasWorked = await this.#work();

@@ -33,8 +33,9 @@ import { busyError } from '../../turns/turn-answers.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
 import { BatchSize, tooManyHolders } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
-import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
+import { BufferedTurns, isLate, queuedBy, type BufferWrites } from './buffered-turns.ts';
 import { ChannelPlaces } from './channel-places.ts';
+import { followsMessageInTransit, type TransitState } from './in-transit.ts';
 import { aliasText, inboxText } from './key-texts.ts';
 import { secretsLostBy } from './lost-secrets.ts';
 import { MissingRows } from './missing-rows.ts';
@@ -53,7 +54,7 @@ import { sourceOfStart } from './start-source.ts';
 import { echoedKeyOf, partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
-export interface LockedState extends AdvanceState, KnownDigests {
+export interface LockedState extends AdvanceState, KnownDigests, TransitState {
   readonly instances: ReadonlyMap<string, LockedInstance>;
   /** This holds the snapshot of each locked instance. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
@@ -145,10 +146,9 @@ class ApplyPass implements TurnSteps {
       const requestedId = this.recordedFor(refusing);
       if (requestedId !== undefined) return { kind: 'refused', error: takenByRequest(requestedId) };
     }
+    const plan = turn.buffer ?? (turn.mail && this.#state.buffer?.mailPlans.get(turn.mail.id));
     const answer =
-      turn.buffer === null || this.buffer === null
-        ? this.compare(turn, this.route(turn))
-        : this.buffer.apply(turn, turn.buffer);
+      plan && this.buffer ? this.buffer.apply({ ...turn, buffer: plan }, plan) : this.#withoutPlan(turn);
     const [startedId] = answer.kind === 'applied' ? answer.instanceIds : [];
     if (note !== null && startedId !== undefined) this.record(note, startedId);
     // A buffered message that nobody takes stays in the buffer.
@@ -157,6 +157,20 @@ class ApplyPass implements TurnSteps {
     return key === undefined
       ? answer
       : { kind: 'refused', error: this.#state.holds.orHold(answer.error, key) };
+  }
+
+  /** A message that seems late may repeat one in the mailbox, whose key is not in the inbox yet. */
+  #withoutPlan(turn: ReadyTurn): AppliedTurn {
+    const answer = this.compare(turn, this.route(turn));
+    const mayRepeat = answer.kind === 'refused' && isLate(answer.error) && turn.dedup !== null;
+    return mayRepeat ? this.#readPlan(turn) : answer;
+  }
+
+  /** The batch is applied again, and the turn then has a plan for the buffer. */
+  #readPlan({ mail }: ReadyTurn): AppliedTurn {
+    if (mail === undefined) throw new Error('a message without an envelope has met a mailbox');
+    this.needs.mailPlans.add(mail.plan());
+    return { kind: 'busy' };
   }
 
   compare(turn: ReadyTurn, answer: AppliedTurn): AppliedTurn {
@@ -263,6 +277,8 @@ class ApplyPass implements TurnSteps {
       for (const id of holders) ids.set(id, (ids.get(id) ?? true) && isMultiAlias);
     }
     const accepted: AcceptedAttempt[] = [];
+    const early: AcceptedAttempt[] = [];
+    let lateRefusal: EngineError | null = null;
     let isMulti = true;
     let refusal: EngineError | null = null;
     for (const [instanceId, isMultiAlias] of ids) {
@@ -274,12 +290,19 @@ class ApplyPass implements TurnSteps {
         if (isHold(attempt.error)) return attempt;
         // A failed instance that waits is a better reason than "nobody waits".
         if (refusal === null || attempt.error.attributes['retryable'] === true) refusal = attempt.error;
-        continue;
+        if (isLate(attempt.error)) lateRefusal = attempt.error;
+      } else if (queuedBy(attempt)?.isEarly === true) early.push(attempt);
+      else {
+        accepted.push(attempt);
+        isMulti &&= isMultiAlias;
       }
-      accepted.push(attempt);
-      isMulti &&= isMultiAlias;
     }
-    if (accepted.length === 0) return { kind: 'refused', error: refusal ?? notCorrelated() };
+    if (accepted.length === 0) {
+      if (early.length === 0) return { kind: 'refused', error: lateRefusal ?? refusal ?? notCorrelated() };
+      // Without an open wait, nothing tells which of several instances the message is for.
+      const isClear = early.length === 1 && lateRefusal === null;
+      return isClear ? this.commit(early, turn) : { kind: 'refused', error: notCorrelated() };
+    }
     if (accepted.length > 1 && !isMulti) {
       return {
         kind: 'refused',
@@ -308,9 +331,11 @@ class ApplyPass implements TurnSteps {
     }
     if (target.kind === 'instance' && (target.atTurn ?? work.turn) !== work.turn)
       return { kind: 'refused', error: busyError(target.instanceId) };
+    const stimulus = withEnvelope(target.stimulus, turn);
+    if (followsMessageInTransit(this.#state, this.needs, work, stimulus, parts)) return { kind: 'busy' };
     let taken = NO_ALIASES;
     for (;;) {
-      const advanced = this.#advance.run(work, target.stimulus, parts, taken);
+      const advanced = this.#advance.run(work, stimulus, parts, taken);
       if (advanced.kind !== 'advanced') return advanced;
       const { result, choice } = advanced;
       const conflict = this.#uniqueConflict(work, result);
@@ -404,10 +429,20 @@ class ApplyPass implements TurnSteps {
     const aliases = [{ name, value }];
     const resumed = { kind: 'message', channel: source.channel, key: null, aliases, message } as const;
     const scope = { tenant, module };
-    return this.attempt({ kind: 'instance', instanceId: holder, scope, stimulus: resumed }, turn);
+    const mail = turn.mail && ({ ...turn.mail, mayStart: true } as const);
+    return this.attempt(
+      { kind: 'instance', instanceId: holder, scope, stimulus: resumed },
+      { ...turn, mail },
+    );
   }
 
   commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn {
+    if (turn.mail === undefined || !attempts.some(queuedBy)) return this.#change(attempts, turn);
+    if (turn.buffer === null || this.buffer === null) return this.#readPlan(turn);
+    return this.buffer.enqueue(attempts, turn, turn.buffer, () => this.#change(attempts, turn));
+  }
+
+  #change(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn {
     this.records.keep();
     this.#places?.keep();
     for (const { work, stimulus, result, choice } of attempts) {
@@ -487,6 +522,10 @@ class ApplyPass implements TurnSteps {
     this.works.set(instanceId, work);
     return work;
   }
+}
+
+function withEnvelope(stimulus: Stimulus, { mail }: ReadyTurn): Stimulus {
+  return stimulus.kind === 'message' && mail !== undefined ? { envelope: mail, ...stimulus } : stimulus;
 }
 
 /** Returns the id of the called instance that a message without a key has reached, as the history records it. */

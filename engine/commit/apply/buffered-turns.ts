@@ -5,8 +5,13 @@
  * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
  *    While its tenant's dead letters are at their limit, a channel's message is refused too, because it might become one.
  * B3 A repetition of a message that is still buffered is a duplicate. So is a person's request with its key.
+ * B4 A message that an instance queues is stored like any other, with its place in the mailbox. One that the instance refuses
+ *    as late is never buffered, because the next round of a loop would take it.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { newId } from '../../../base/new-id.ts';
+import { queuedCount, type QueuedEffect } from '../../core/mailbox/mailbox.ts';
+import type { Adoption } from '../../store/buffer/mailboxes.ts';
 import type { BufferedMessage, BufferedWrite, MessageGroup, Receivers } from '../../store/buffer/messages.ts';
 import type { InboxRow } from '../../store/instances/inbox.ts';
 import { queueKeyOf } from '../../turns/buffer-keys.ts';
@@ -15,7 +20,13 @@ import type { BufferState } from '../read/buffer-state.ts';
 import { inboxText } from './key-texts.ts';
 import type { MissingRows } from './missing-rows.ts';
 import { Publication } from './publication.ts';
-import { notCorrelated, type AppliedTurn, type ReadyTurn, type TurnSteps } from './ready-turn.ts';
+import {
+  notCorrelated,
+  type AcceptedAttempt,
+  type AppliedTurn,
+  type ReadyTurn,
+  type TurnSteps,
+} from './ready-turn.ts';
 
 /** Refusals that say that no instance can take the message yet. */
 const tooEarlyCodes: ReadonlySet<string> = new Set([
@@ -25,12 +36,24 @@ const tooEarlyCodes: ReadonlySet<string> = new Set([
   'SUTRA.CORE.INSTANCE_ENDED',
 ]);
 
-export function isTooEarly({ code }: EngineError): boolean {
-  return tooEarlyCodes.has(code);
+export function isTooEarly(refusal: EngineError): boolean {
+  return tooEarlyCodes.has(refusal.code) && !isLate(refusal);
 }
+
+export function isLate({ attributes }: EngineError): boolean {
+  return attributes['reason'] === 'late';
+}
+
+export function queuedBy({ result }: AcceptedAttempt): QueuedEffect | undefined {
+  return result.effects.find((effect) => effect.kind === 'messageQueued');
+}
+
+/** Every turn of an instance reads its queues, of which it has one for each channel, key and type. The number is a guess. */
+const MAX_QUEUES = 1_000;
 
 export interface BufferWrites {
   readonly inserts: readonly BufferedWrite[];
+  readonly adoptions: readonly Adoption[];
   readonly receivers: readonly Receivers[];
   readonly deletedIds: readonly string[];
   /** Expired messages whose dedup key a new message takes. */
@@ -41,6 +64,7 @@ export interface BufferWrites {
 
 export class BufferedTurns implements BufferWrites {
   readonly inserts: BufferedWrite[] = [];
+  readonly adoptions: Adoption[] = [];
   readonly receivers: Receivers[] = [];
   readonly deletedIds: string[] = [];
   readonly releasedIds: string[] = [];
@@ -87,12 +111,54 @@ export class BufferedTurns implements BufferWrites {
 
   #toChannel(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
     // A buffered message is tried only as the first of its queue.
-    if (plan.position !== null) return this.#steps.route(turn);
+    if (plan.position !== null || plan.keepMs === 0) return this.#steps.route(turn);
     const older = this.#olderThan(plan);
     const answer = older.length === 0 ? this.#steps.route(turn) : null;
     if (answer !== null && (answer.kind !== 'refused' || !isTooEarly(answer.error))) return answer;
     const message = { ...plan.message, contentDigest: turn.content?.digest };
-    return this.#keepWaiting({ ...plan, message }, older);
+    return this.#keepWaiting({ ...plan, message }, older, turn.mail?.atMs);
+  }
+
+  /** Stores the message for the instances that have queued it (B4). `change` applies their attempts. */
+  enqueue(
+    attempts: readonly AcceptedAttempt[],
+    turn: ReadyTurn,
+    plan: BufferPlan,
+    change: () => AppliedTurn,
+  ): AppliedTurn {
+    const { message, position } = plan;
+    const refused = position === null ? this.#mailboxRefusal(attempts, message) : null;
+    if (refused !== null) return refused;
+    const applied = change();
+    for (const attempt of attempts) {
+      const queued = queuedBy(attempt);
+      if (queued === undefined) continue;
+      const place = { instanceId: attempt.work.origin.id, queueId: queued.queueId, number: queued.number };
+      const stored = { ...message, place, acceptedAtMs: queued.atMs };
+      // The inbox gets the key of a message for several instances at once, so the copies need none.
+      if (attempts.length > 1) this.inserts.push({ ...stored, keepMs: 0, id: newId(), dedupKey: null });
+      else if (position !== null) this.adoptions.push({ id: message.id, ...place });
+      else this.#insert({ ...plan, message: { ...stored, contentDigest: turn.content?.digest } }, []);
+    }
+    if (attempts.length > 1) return applied;
+    const isPaused = attempts[0]?.result.snapshot.pause !== undefined;
+    return { kind: 'buffered', messageId: message.id, isDuplicate: false, ...(isPaused && { isPaused }) };
+  }
+
+  #mailboxRefusal(
+    attempts: readonly AcceptedAttempt[],
+    { tenant, channel }: BufferedMessage,
+  ): AppliedTurn | null {
+    const { limits, room } = this.#state;
+    for (const { result } of attempts) {
+      const queues = result.snapshot.mailbox?.queues ?? [];
+      if (queues.length > MAX_QUEUES) return tooManyQueues(channel);
+      if (queuedCount(queues) > limits.maxPerInstance)
+        return bufferFull(channel, 'buffer.max-per-instance', limits.maxPerInstance);
+    }
+    if (room === null) this.#needs.lacksBufferRoom = true;
+    const isFull = room?.fullTenants.includes(tenant) === true;
+    return isFull ? bufferFull(channel, 'dead-letter.max-count', limits.maxDeadLetters) : null;
   }
 
   #publish(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
@@ -134,7 +200,7 @@ export class BufferedTurns implements BufferWrites {
     const stored = this.#state.queues.get(queueKey) ?? [];
     if (position !== null) return stored.filter(({ firstPosition }) => firstPosition < position);
     const ofBatch = this.inserts
-      .filter((row) => row.queueKey === queueKey)
+      .filter((row) => row.queueKey === queueKey && !row.place)
       .map(({ mayStart, receivedBy }) => ({
         queueKey,
         mayStart,
@@ -146,22 +212,25 @@ export class BufferedTurns implements BufferWrites {
   }
 
   /** Buffers a message that nobody has received. */
-  #keepWaiting(plan: BufferPlan, older: readonly MessageGroup[]): AppliedTurn {
+  #keepWaiting(plan: BufferPlan, older: readonly MessageGroup[], acceptedAtMs?: number): AppliedTurn {
     const { limits, room } = this.#state;
     const { id, tenant, channel } = plan.message;
     const waitingCount = older.reduce((sum, group) => sum + (isWaiting(group) ? group.count : 0), 0);
     if (waitingCount >= limits.maxPerKey) return bufferFull(channel, 'buffer.max-per-key', limits.maxPerKey);
     if (room === null) this.#needs.lacksBufferRoom = true;
-    else if (this.inserts.filter(isWaiting).length >= room.room) {
+    else if (this.inserts.filter((row) => isWaiting(row) && !row.place).length >= room.room) {
       return bufferFull(channel, 'buffer.max-count', limits.maxCount);
     } else if (room.fullTenants.includes(tenant) && plan.inboxKeys === null) {
       return bufferFull(channel, 'dead-letter.max-count', limits.maxDeadLetters);
     }
-    this.#insert(plan, []);
+    this.#insert({ ...plan, message: { ...plan.message, acceptedAtMs } }, []);
     return { kind: 'buffered', messageId: id, isDuplicate: false };
   }
 
-  #insert({ message, keepMs }: BufferPlan, receivedBy: readonly string[]): void {
+  #insert(
+    { message, keepMs }: { readonly message: Omit<BufferedWrite, 'keepMs'>; readonly keepMs: number },
+    receivedBy: readonly string[],
+  ): void {
     const expired = this.#state.duplicates.get(dedupText(message) ?? '');
     if (expired !== undefined) this.releasedIds.push(expired.id);
     this.inserts.push({ keepMs, ...message, receivedBy });
@@ -179,6 +248,7 @@ function isWaiting({ receivedBy }: Pick<BufferedMessage, 'receivedBy'>): boolean
 const countedBy = {
   'buffer.max-count': 'buffered messages',
   'buffer.max-per-key': 'buffered messages with the same key',
+  'buffer.max-per-instance': 'queued messages for this instance',
   'dead-letter.max-count': 'dead letters of this tenant',
 };
 
@@ -186,5 +256,11 @@ function bufferFull(channel: string, key: keyof typeof countedBy, limit: number)
   const ceiling = `sutra.${key}`;
   const text = `The message on channel ${channel} would have to wait, and the engine already holds the ${String(limit)} ${countedBy[key]} that ${ceiling} allows.`;
   const attributes = { ceiling, limit, channel, retryable: true };
+  return { kind: 'refused', error: new EngineError('SUTRA.INBOUND.BUFFER_FULL', text, { attributes }) };
+}
+
+function tooManyQueues(channel: string): AppliedTurn {
+  const text = `The message on channel ${channel} would have to wait, and its instance already has messages with ${MAX_QUEUES} other keys or types queued.`;
+  const attributes = { limit: MAX_QUEUES, channel, retryable: true };
   return { kind: 'refused', error: new EngineError('SUTRA.INBOUND.BUFFER_FULL', text, { attributes }) };
 }

@@ -1,6 +1,8 @@
+import type { ChannelName } from '../../ports/transport.ts';
 /** The rows that a batch turned out to need while it was applied. The caller reads them and applies the batch again. */
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
+import type { BufferPlan } from '../../turns/turn.ts';
 
 export class MissingRows {
   /** These instances must be locked. */
@@ -21,6 +23,11 @@ export class MissingRows {
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
   lacksBufferRoom = false;
+  /** These messages concern a mailbox, so the buffer must be searched for their dedup keys. */
+  readonly mailPlans = new Set<BufferPlan>();
+  /** The oldest messages in transit must be read for these wait keys, and for these channels by their `channelText`. */
+  readonly transitKeys = new Set<string>();
+  readonly sentChannels = new Map<string, ChannelName>();
 
   get count(): number {
     const { instanceIds, uniqueKeys, partsOf, requestsOf, historiesOf, records, lacksBufferRoom } = this;
@@ -33,6 +40,9 @@ export class MissingRows {
       this.callsOf.size +
       this.undeliveredOf.size +
       records.size +
+      this.mailPlans.size +
+      this.transitKeys.size +
+      this.sentChannels.size +
       Number(lacksBufferRoom)
     );
   }

@@ -12,6 +12,7 @@ import type { DryTurn } from '../../turns/turn-preview.ts';
 import type {
   BufferedAnswer,
   InstanceTarget,
+  Mail,
   StartTarget,
   Target,
   BufferPlan,
@@ -36,6 +37,8 @@ export interface ReadyTurn {
   readonly isDry: boolean;
   /** This is null if the turn's message is never buffered. */
   readonly buffer: BufferPlan | null;
+  /** No mailbox keeps a message without this. */
+  readonly mail?: Mail | undefined;
   readonly sequence?: PlaceInSequence | undefined;
 }
 

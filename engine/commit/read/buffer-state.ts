@@ -19,6 +19,8 @@ import { inboxText } from '../apply/key-texts.ts';
 export interface BufferLimits {
   readonly maxCount: number;
   readonly maxPerKey: number;
+  readonly maxPerInstance: number;
+  readonly maxDurationMs: number;
   readonly maxDeadLetters: number;
 }
 
@@ -26,7 +28,8 @@ export function bufferLimitsOf({
   buffer,
   deadLetter,
 }: Pick<Settings, 'buffer' | 'deadLetter'>): BufferLimits {
-  return { maxCount: buffer.maxCount, maxPerKey: buffer.maxPerKey, maxDeadLetters: deadLetter.maxCount };
+  const { maxCount, maxPerKey, maxPerInstance, maxDurationMs } = buffer;
+  return { maxCount, maxPerKey, maxPerInstance, maxDurationMs, maxDeadLetters: deadLetter.maxCount };
 }
 
 export class BufferState {
@@ -37,6 +40,8 @@ export class BufferState {
   readonly duplicates = new Map<string, BufferedDuplicate>();
   /** The room is null until a turn needs to know it. */
   room: BufferRoom | null = null;
+  /** The plans of the turns that turned out to concern a mailbox, by the ids of their messages. */
+  readonly mailPlans = new Map<string, BufferPlan>();
   readonly #runner: StatementRunner;
   readonly #tenants = new Set<string>();
 
@@ -61,6 +66,11 @@ export class BufferState {
     ]);
     for (const group of groups) getOrAdd(this.queues, group.queueKey, () => []).push(group);
     for (const duplicate of duplicates) this.duplicates.set(inboxText(duplicate), duplicate);
+  }
+
+  async readForMail(plans: readonly BufferPlan[]): Promise<void> {
+    for (const plan of plans) this.mailPlans.set(plan.message.id, plan);
+    await Promise.all([this.read(plans, []), this.readRoom()]);
   }
 
   async readRoom(): Promise<void> {

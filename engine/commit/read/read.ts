@@ -9,16 +9,18 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { RetryCeilings } from '../../../definitions/package/over-ceilings.ts';
 import { withoutSharedInputs } from '../../core/calls/shared-inputs.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
+import type { Acceptance } from '../../core/mailbox/mailbox.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Sender } from '../../core/state/stimulus.ts';
+import { bufferingOf, type Buffering } from '../../deployments/buffering.ts';
 import { isHold, type Holds } from '../../deployments/hold/holds.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import { findOverlapping, timerStartsOf } from '../../deployments/timers/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { lockBufferedMessages, type SharedKey } from '../../store/buffer/messages.ts';
+import { lockBufferedMessages, type LockedMessage, type SharedKey } from '../../store/buffer/messages.ts';
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import type { Database } from '../../store/driver/database.ts';
@@ -68,6 +70,7 @@ import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import type { ClockEstimate } from './clock-estimate.ts';
 import { summariseHistories, type ReadHistory } from './histories.ts';
+import { readOldestInTransit } from './in-transit.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import type { EchoedKey } from './read-set.ts';
@@ -90,8 +93,7 @@ export interface LockedSettlements extends LockedTriggers, KnownTasks {
   readonly waitingIds: ReadonlyMap<string, unknown>;
   /** The keys are made by `itemText`. */
   readonly items: ReadonlyMap<string, unknown>;
-  /** This maps the id of each buffered message to the number of processes that have received it. */
-  readonly buffered: ReadonlyMap<string, number>;
+  readonly buffered: ReadonlyMap<string, LockedMessage>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
   readonly lockedElsewhere: ReadonlySet<string>;
 }
@@ -243,6 +245,8 @@ export class BatchState implements LockedState {
   readonly costLimits: CostLimits;
   readonly keySecret: (() => string) | undefined;
   readonly tableRefusals: readonly TableRefusal[];
+  readonly buffering: Buffering;
+  readonly inTransit = new Map<string, Acceptance | null>();
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
   requests: Map<string, ReadonlyMap<string, LockedRequest>> | null = null;
@@ -268,7 +272,9 @@ export class BatchState implements LockedState {
     this.costLimits = costLimits;
     this.keySecret = options.keySecret;
     const { maxRetries, retryCeilings, services } = options;
-    this.calls = new CallTargets(this.models, liveDeployments(), maxRetries, retryCeilings, services);
+    const live = liveDeployments();
+    this.buffering = bufferingOf(live);
+    this.calls = new CallTargets(this.models, live, maxRetries, retryCeilings, services);
   }
 
   /** Reads the inbox rows of the keys and of the tasks' results, and also the transaction's time. */
@@ -486,8 +492,14 @@ export class BatchState implements LockedState {
     const hasHistories = await this.#readHistories([...needs.historiesOf.keys()]);
     const hasCalls = await this.#readCalls(needs.callsOf);
     const hasUndelivered = await this.#readUndelivered(needs.undeliveredOf);
-    if (needs.lacksBufferRoom) await this.buffer?.readRoom();
+    const hasTransit = await readOldestInTransit(this.#runner, needs, this.inTransit);
+    if (needs.mailPlans.size > 0) {
+      this.buffer ??= new BufferState(this.#runner, this.#bufferLimits);
+      await this.buffer.readForMail([...needs.mailPlans]);
+    } else if (needs.lacksBufferRoom) await this.buffer?.readRoom();
     return (
+      hasTransit ||
+      needs.mailPlans.size > 0 ||
       hasLocked ||
       hasLooked ||
       hasReadParts ||

@@ -111,6 +111,8 @@ export interface WriteOptions {
   /** This maps each instance to the large values that its snapshot referred to when it was read. */
   readonly valueIds: ReadonlyMap<string, StoredIds>;
   readonly buffering: Buffering;
+  /** A message that leaves a mailbox for the buffer waits there for this long. */
+  readonly maxBufferMs: number;
 }
 
 /** This summary of a commit tells the loops and the dispatcher which work has appeared. */
@@ -171,7 +173,7 @@ export function writeBatch(
   const triggers = writeTriggers(transaction, changed, settled.triggers);
   const { deadLetterIds, triggers: settledTriggers } = settled;
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters);
-  const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
+  const buffer = writeBuffer(transaction, changed, applied.buffer, options);
   const ofRuns = writeRuns(transaction, settled.ends);
   if (settled.items.length > 0) others.push(settleOperationItems(transaction, settled.items));
   const awaited = parts.concat(records, withdrawals, triggers.writes, letters);

@@ -4,6 +4,7 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../definitions/model/messaging.ts';
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
+import { recordsWaits } from '../mailbox/process-receivers.ts';
 import { causeIn, markOfVariable } from '../secrets/scope-marks.ts';
 import { causeOf } from '../secrets/site-marks.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
@@ -98,20 +99,37 @@ function strictKey(value: Value): AliasText {
 }
 
 function registeredLast(step: Step, name: string): AliasValue | undefined {
-  return step.aliases.findLast((alias) => alias.name === name);
+  const held = step.aliases.findLast((alias) => alias.name === name);
+  if (held?.awaitedOn === undefined) return held;
+  const { awaitedOn: _, ...alias } = held;
+  return alias;
+}
+
+/** Records that a wait for these keys has opened on the channel. A second entry stands for all later waits. */
+export function noteAwaited({ aliases }: Step, channel: string, keys: readonly AliasValue[]): void {
+  for (const { name, value } of keys) {
+    const index = aliases.findLastIndex((held) => held.name === name && held.value === value);
+    const held = aliases[index];
+    if (held?.awaitedOn === undefined || held.awaitedOn.filter((each) => each === channel).length > 1)
+      continue;
+    aliases[index] = { ...held, awaitedOn: [...held.awaitedOn, channel] };
+  }
 }
 
 /**
  * Registers evaluated aliases for the scope's deployment. An instance registers each pair of name and value only once.
+ * @param isNew false for a key that a migration derives, because the instance may have waited for its messages under another
  * @throws ElementFailure if the alias is unique and another instance is known to have its value
  */
 export function registerAliases(
   step: Step,
-  { deploymentId }: LiveScope,
+  scope: LiveScope,
   elementId: string,
   definitions: readonly Pick<AliasDefinition, 'name' | 'isUnique' | 'onConflict'>[],
   values: readonly AliasValue[],
+  isNew = true,
 ): void {
+  const { deploymentId } = scope;
   for (const alias of values) {
     const { name, value } = alias;
     if (step.aliases.some((other) => other.name === name && other.value === value)) continue;
@@ -124,7 +142,9 @@ export function registerAliases(
         `the alias ${name} is unique and another instance has its value`,
       );
     }
-    step.aliases.push(alias);
+    step.aliases.push(
+      isNew && recordsWaits(scope.graph, step.root.graph) ? { ...alias, awaitedOn: [] } : alias,
+    );
     step.effects.push({ kind: 'aliasSet', deploymentId, ...alias, isUnique, onConflict, elementId });
   }
 }

@@ -214,7 +214,14 @@ export class KeyMigration {
         name,
         'is the business key of new instances, but lists still find this one by its old business key',
       );
-    registerAliases(next, next.root, place.now.id, [isTaken ? { ...alias, isUnique: false } : alias], [key]);
+    registerAliases(
+      next,
+      next.root,
+      place.now.id,
+      [isTaken ? { ...alias, isUnique: false } : alias],
+      [key],
+      false,
+    );
     const wait = place.wait && next.waits.get(place.wait.id);
     if (wait !== undefined && takesMessages(wait) && !shareAlias(wait.aliases, [key]))
       next.replaceWait({ ...wait, aliases: [...wait.aliases, key] });

@@ -167,6 +167,7 @@ function emitWarnings(next: Step, warnings: readonly MigrationWarning[]): void {
 }
 
 function continueMigrated(step: Step, next: Step): AdvanceResult {
+  next.closeMailbox = step.closeMailbox;
   applyNewCalendars(step, next);
   if (isHalted(next.before)) return next.finish();
   // All joins are checked again, because a join may need fewer tokens than in the old model.

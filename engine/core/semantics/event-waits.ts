@@ -3,7 +3,6 @@ import type {
   AliasDefinition,
   BoundaryEvent,
   CatchDefinition,
-  FlowNode,
   IntermediateCatchEvent,
   SourceDefinition,
   StartEvent,
@@ -13,12 +12,13 @@ import { followedBy, mayReadClock } from '../../../definitions/model/time/follow
 import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts';
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
-import { evaluateAliases, registerAliases } from '../data/aliases.ts';
+import { evaluateAliases, registerAliases, noteAwaited } from '../data/aliases.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { markOfName } from '../secrets/event-names.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
 import { unlessItFails } from '../state/element-failure.ts';
+import { staysOpen } from '../state/graph.ts';
 import { insideOf, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { TimerMemory, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -70,6 +70,7 @@ export function waitForMessage(
       : channelOfMessage(evaluateName(step, siteOfEvent(holder, elementId), computedName, 'message name'));
   const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions, isKeyRequired);
   registerAliases(step, scope, elementId, definitions, aliases);
+  noteAwaited(step, channel, aliases);
   const mark = computedName && markOfName(siteOfEvent(holder, elementId), computedName);
   step.addWait(holder, {
     kind: 'message',
@@ -173,12 +174,6 @@ export function waitForTime(
   const wait: Wait = { kind: 'timer', ...base, dueAtMs, purpose: 'event', ...memory };
   step.root.writes.timerInputs?.noteArmed(wait.id);
   step.addWait(holder, cycle === null ? wait : { ...wait, cycle, ...(schedule && { schedule }) });
-}
-
-/** Whether the event is non-interrupting, so that it keeps waiting after it has occurred. */
-export function staysOpen(node: FlowNode): boolean {
-  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
-  return node.kind === 'startEvent' && !node.isInterrupting;
 }
 
 /** Lets the token wait for a person's command, at a user task or an ad hoc sub-process. */

@@ -13,6 +13,7 @@ import { isRun, keepsReturnedFlow, type LiveScope, type LiveToken } from '../sta
 import { collectsOutput } from '../state/loop-facts.ts';
 import { requestsWithin } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
+import { interruptRequests } from './replies.ts';
 import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**
@@ -91,6 +92,7 @@ export function removeInside(step: Step, token: LiveToken): void {
     for (const { id } of step.partsOf(token, collectsOutput(token))) step.parts.delete(id);
   }
   for (const scope of token.childScopes ?? []) {
+    if (step.tracksRequests) interruptRequests(step, scope);
     removeTokensOf(step, scope);
     step.removeScope(scope);
   }

@@ -9,6 +9,7 @@ import { takeAnswer } from '../data/take-answer.ts';
 import { resultIn } from '../data/task-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutLocals } from '../local-variables.ts';
+import { staysOpen } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
@@ -16,9 +17,9 @@ import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { awaitLaterTimes } from '../timers/later-times.ts';
 import { noteFlow } from './coverage.ts';
-import { staysOpen, waitForEvent, type CatchEvent } from './event-waits.ts';
+import { waitForEvent, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
-import { takeRequest } from './replies.ts';
+import { takeRequest, isHandlerRun } from './replies.ts';
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */
 export function messageOccurs(
@@ -53,7 +54,11 @@ export function messageOccurs(
   const isHeld = token !== null && source.mergesPayload && holdPayload(token, message.payload);
   if (token === null) assignAll(holderScope(holder).scope, variablesOf(source, payload));
   else if (!isHeld) assignOnArrival(step, token, variablesOf(source, payload));
-  if (token !== null) token.message = message;
+  if (token === null) return;
+  token.message = message;
+  // The next message overwrites the outer variable, perhaps while this run still needs its own.
+  if (node.kind === 'startEvent' && !source.mergesPayload && isHandlerRun(token.scope))
+    define(token.scope, source.variable, payload);
 }
 
 /** Triggers a timer event that is due. The timeouts and retries of calls are handled elsewhere. BPMN 2.0.2 §13.5.1, §10.5.5. */

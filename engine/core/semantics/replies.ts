@@ -6,6 +6,7 @@
  *    An earlier request is left out if it can get a reply of its own: later on this path, or on a branch beside it.
  *    That reply may follow later messages, if each of them has a reply of its own before it.
  * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
+ * R4 A handler that is interrupted from outside has not done its work, so its sender gets neither a reply nor the instance's end.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
@@ -18,7 +19,8 @@ import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { markReply } from '../secrets/requests.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { staysOpen } from '../state/graph.ts';
+import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
@@ -31,11 +33,39 @@ export function takeRequest(
   { requestId }: InboundMessage,
   earlier = requestsOf(token),
 ): void {
-  if (requestId === undefined || !step.root.graph.mayReply) return;
+  if (requestId === undefined || !(step.root.graph.mayReply || isHandlerRun(token.scope))) return;
   step.tracksRequests = true;
   token.requests = unite(earlier, [requestId]);
   const { owner, graph } = token.scope;
   if (owner !== null && graph.node(token.elementId).kind === 'startEvent') owner.requests = token.requests;
+}
+
+/** Whether the scope is one run of a non-interrupting event sub-process in our own dialect. */
+export function isHandlerRun({ kind, parent, graph, elementId }: LiveScope): boolean {
+  if (kind !== undefined || parent === null || graph.rules.isOfOtherEngine) return false;
+  const node = graph.node(elementId);
+  return (
+    node.kind === 'subProcess' &&
+    node.variant.kind === 'event' &&
+    staysOpen(graph.node(node.variant.startEventId))
+  );
+}
+
+/** Tells the sender of a handler's message that something else has interrupted the handler (R4). Call it before its tokens go. */
+export function interruptRequests(step: Step, run: LiveScope): void {
+  const { owner } = run;
+  const cause = step.compensations.cause ?? step.running;
+  if (owner === null || !isHandlerRun(run)) return;
+  if (cause !== null && cause !== 'operator' && isInside(cause, owner)) return;
+  const tokens = [...step.tokens.values()];
+  const inside = tokens.filter((token) => isInside(token, owner));
+  const ofOthers = new Set(tokens.filter((token) => !isInside(token, owner)).flatMap(requestsOf));
+  const requestIds = [...new Set(inside.flatMap(requestsOf))].filter(
+    (id) => id !== START_REQUEST && !ofOthers.has(id),
+  );
+  if (requestIds.length === 0) return;
+  for (const token of inside) forgetRequests(token, requestIds);
+  step.effects.push({ kind: 'requestsInterrupted', requestIds });
 }
 
 /** @throws ElementFailure if the body does not satisfy the reply's schema */

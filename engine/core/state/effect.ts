@@ -2,6 +2,7 @@
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
+import type { MailboxEffect } from '../mailbox/mailbox.ts';
 import type { MigrationNote } from '../migration/notes/note.ts';
 import type { RequestSecrets, Secrets } from '../secrets/mark-types.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
@@ -102,7 +103,10 @@ export type Effect =
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
   | CalledInstanceEffect
   | AliasEffect
+  | MailboxEffect
   | ReplyEffect
+  /** These senders get no reply, because their handler was interrupted. */
+  | { readonly kind: 'requestsInterrupted'; readonly requestIds: readonly string[] }
   | HistoryEffect
   /** The instance's status changed. `failure` is set when it became `failed`. */
   | { readonly kind: 'statusChanged'; readonly status: InstanceStatus; readonly failure: Failure | null };
@@ -220,6 +224,8 @@ export interface HistoryEffect {
   readonly event:
     | 'started'
     | 'messageReceived'
+    | 'messageQueued'
+    | 'messageDropped'
     | 'timerFired'
     | 'timerMoved'
     | 'entered'

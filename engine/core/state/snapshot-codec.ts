@@ -80,6 +80,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,
     aliases: snapshot.aliases,
+    mailbox: snapshot.mailbox,
     replyTo: snapshot.replyTo,
     tracksRequests: snapshot.tracksRequests,
     isCancelling: snapshot.isCancelling,

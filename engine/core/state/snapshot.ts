@@ -18,6 +18,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import type { Mailbox } from '../mailbox/mailbox.ts';
 import type { StoredMarks } from '../secrets/instance-marks.ts';
 import type { CoreCode } from './codes.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -61,6 +62,8 @@ export interface Snapshot {
   readonly agenda?: readonly AgendaItem[];
   /** Aliases registered by this instance: they stay until it ends. */
   readonly aliases: readonly AliasValue[];
+  /** This is absent unless a message is queued or a timer is held. */
+  readonly mailbox?: Mailbox;
   /** The key of the message that started the instance, beside which its reply is kept, or null. */
   readonly replyTo: ReplyAddress | null;
   /** Set once the sender of a later message has waited for a reply, so that tokens carry `requests`. */
@@ -363,6 +366,8 @@ export type Wait =
       /** The model gives this time, but a command has chosen `dueAtMs`. */
       readonly computedMs?: number;
       readonly purpose: 'event' | 'call-timeout' | 'call-retry' | 'loop';
+      /** The timer is due, but another event comes first, so it has no row (mailbox/next-event.ts). */
+      readonly isHeld?: true;
       /** A `call-retry` timer makes this attempt when it is due. */
       readonly retry?: CallAttempt;
       /** For a repeating timer, the number of further firings (null for no limit) and the interval between them. */
@@ -471,6 +476,8 @@ export interface AliasValue {
   readonly value: string;
   /** The key came from a secret, so no view shows it. */
   readonly isSecret?: true;
+  /** In the snapshot's own list, a key may name the channels on which it has been waited for (mailbox/arrivals.ts). */
+  readonly awaitedOn?: readonly string[];
 }
 
 export interface ReplyAddress {

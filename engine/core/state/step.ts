@@ -16,6 +16,7 @@ import { partsBytesAfter } from '../data/instance-size.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
+import { NO_QUEUES, type Mailbox, type MessageQueue } from '../mailbox/mailbox.ts';
 import { addDeclaredNames } from '../secrets/scope-marks.ts';
 import { marksOfTurn } from '../secrets/snapshot-marks.ts';
 import { Agenda } from './agenda.ts';
@@ -88,6 +89,12 @@ export class Step {
   /** Counts the turn's records of items, inputs and results (step-records.ts). */
   recordCount = 0;
   readonly aliases: AliasValue[];
+  /** The queues of the mailbox. */
+  queues: readonly MessageQueue[];
+  /** This turn has held a timer, because another event comes first. */
+  holdsTimer = false;
+  /** Gives the mailbox that the turn leaves (mailbox/next-event.ts). Only a start, which has none, leaves this null. */
+  closeMailbox: ((step: Step, failure: Failure | null) => Mailbox | undefined) | null = null;
   readonly compensations: CompensationBook;
   /** The book is null until the instance has an interrupted call. */
   interruptedCalls: InterruptedCallBook | null;
@@ -139,6 +146,7 @@ export class Step {
     this.before = snapshot;
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
+    this.queues = snapshot.mailbox?.queues ?? NO_QUEUES;
     this.tracksRequests = snapshot.tracksRequests === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
     this.compensations = new CompensationBook(snapshot);
@@ -483,6 +491,7 @@ export class Step {
   finish(): Extract<AdvanceResult, { readonly kind: 'advanced' }> {
     const failure = this.endedAs === null ? this.#openFailure() : null;
     const status = this.endedAs ?? (failure === null ? 'running' : 'failed');
+    const mailbox = this.closeMailbox?.(this, failure);
     const { main, parts } = storedContents(this);
     let snapshot: Snapshot = {
       formatVersion: 1,
@@ -504,6 +513,7 @@ export class Step {
     const deadlineIds = failure === null || pause !== undefined ? [] : deadlineIdsOf(this, failure);
     if (deadlineIds.length > 0) snapshot = { deadlineIds, ...snapshot };
     if (this.root.isCancelling) snapshot = { isCancelling: true, ...snapshot };
+    if (mailbox !== undefined) snapshot = { mailbox, ...snapshot };
     if (this.tracksRequests) snapshot = { tracksRequests: true, ...snapshot };
     const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };

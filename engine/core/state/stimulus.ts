@@ -7,6 +7,7 @@ import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
 import type { PersonNames, UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
+import type { Acceptance, Dequeued, Envelope, QueuePlace } from '../mailbox/mailbox.ts';
 import type { HistorySummary } from '../migration/history-summary.ts';
 import type { StoredMarks } from '../secrets/instance-marks.ts';
 import type { Secrets } from '../secrets/mark-types.ts';
@@ -70,8 +71,14 @@ export type Stimulus =
       readonly heedsSuspension?: true;
       /** Set if an operator gives the outcome of a delivery, which must still be out of attempts. */
       readonly isResolution?: true;
+      /** The instance may queue the message. */
+      readonly envelope?: Envelope;
+      /** The message comes out of the instance's mailbox, which has its keys. */
+      readonly dequeued?: Dequeued;
       readonly message: InboundMessage;
     }
+  /** Describes the message at this place of the mailbox. With null, that has been given up or discarded. */
+  | (QueuePlace & { readonly kind: 'queueHead'; readonly head: Acceptance | null })
   | { readonly kind: 'timer'; readonly waitId: number }
   /** An operator fires the timer now, whenever it is due. A cycle keeps its later times. */
   | { readonly kind: 'fireTimer'; readonly waitId: number }

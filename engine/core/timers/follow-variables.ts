@@ -11,7 +11,8 @@ import type { TimerDefinition } from '../../../definitions/model/time/timer-defi
 import { scopeOfVariable } from '../data/scope-variables.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { isHalted } from '../halt.ts';
-import { siteOfEvent, staysOpen } from '../semantics/event-waits.ts';
+import { siteOfEvent } from '../semantics/event-waits.ts';
+import { staysOpen } from '../state/graph.ts';
 import { isWithin } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { countAgain } from './count-again.ts';

@@ -60,7 +60,7 @@ export interface PreparedMessage {
   /** This is null unless the sender waits for a reply. */
   readonly requestId: string | null;
   /** If the message is buffered, its sender is held until an instance has recorded this key. */
-  readonly heldKey: InboxKey | null;
+  readonly heldKey: () => InboxKey | null;
   readonly orderValues: () => readonly AliasValue[];
 }
 

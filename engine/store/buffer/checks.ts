@@ -28,13 +28,15 @@ export interface BufferCheck {
 
 /**
  * Uses `buffer_check_pkey` and `buffered_message_lookup`. Most checks find no message; the statement deletes those
- * itself. Its row locks end with it.
+ * itself, unless they are a mailbox's (`mailboxes.ts`). Its row locks end with it.
  */
 const takeChecks = (filter: string): string => `
 WITH taken AS MATERIALIZED (
-  SELECT c.id, c.lookup_key, c.created_at, EXISTS (
+  SELECT c.id, c.lookup_key, c.created_at, strpos(c.lookup_key, ' ') > 0 OR EXISTS (
     SELECT
-    FROM (SELECT expires_at FROM buffered_message WHERE lookup_keys @> ARRAY[c.lookup_key] OFFSET 0) AS m
+    FROM (
+      SELECT expires_at FROM buffered_message WHERE lookup_keys @> ARRAY[c.lookup_key] AND instance_id IS NULL OFFSET 0
+    ) AS m
     WHERE m.expires_at > c.created_at
   ) AS has_messages
   FROM (
@@ -89,7 +91,7 @@ FROM (
     SELECT id, lookup_keys[1] AS queue_key, may_start, received_by, position, expires_at,
       octet_length(body) AS body_bytes
     FROM buffered_message
-    WHERE lookup_keys @> ARRAY[$1::text]
+    WHERE lookup_keys @> ARRAY[$1::text] AND instance_id IS NULL
     OFFSET 0
   ) AS m
   WHERE m.expires_at > to_timestamp($2::double precision / 1000)

@@ -3,13 +3,13 @@
  *
  * M1 A message of a channel is deleted by the commit that delivers it. A publication stays until it expires, and that
  *    commit adds the receiving processes to `received_by`.
- * M2 Only `received_by` changes what a message can do. A turn that locks the row with the same number of receivers
- *    therefore knows that the row is as it was read.
+ * M2 Only `received_by` and `instance_id` change what a message can do. A turn that locks the row with the same number of
+ *    receivers and the same instance therefore knows that the row is as it was read.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
 import { letterRoom } from '../dead-letters.ts';
-import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
+import { returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import { INBOX_KEYS, openDigest, type InboxKey, type StoredDigest } from '../instances/inbox.ts';
 import { guardKey } from '../instances/writes.ts';
@@ -41,18 +41,39 @@ export interface BufferedMessage {
   readonly hasSendersKey?: boolean | null;
 }
 
+export interface QueueName {
+  readonly instanceId: string;
+  readonly queueId: number;
+}
+
+export interface MailboxPlace extends QueueName {
+  readonly number: number;
+}
+
 export interface StoredMessage extends BufferedMessage {
   readonly position: number;
+  readonly acceptedAtMs: number;
+  /** This is null unless the message is in the mailbox of an instance. */
+  readonly place: MailboxPlace | null;
 }
 
 export interface BufferedWrite extends BufferedMessage {
+  /** A message with a place never expires. */
   readonly keepMs: number;
+  readonly place?: MailboxPlace | null;
+  /** Default: the time of the commit. */
+  readonly acceptedAtMs?: number | undefined;
 }
+
+export const ACCEPTED_AT_MS = '(extract(epoch FROM created_at) * 1000)::double precision';
+
+const PLACE = `CASE WHEN instance_id IS NOT NULL
+  THEN jsonb_build_object('instanceId', instance_id, 'queueId', queue_id, 'number', queue_number) END`;
 
 export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
   lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
   content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
-  cause_id AS "causeId",
+  cause_id AS "causeId", ${ACCEPTED_AT_MS} AS "acceptedAtMs", ${PLACE} AS place,
   CASE WHEN content_digest IS NOT NULL THEN true WHEN NOT may_be_unhashed THEN false END AS "hasSendersKey"`;
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
@@ -83,19 +104,26 @@ export async function readBufferedMessage(
 export const LOCK_BUFFERED_MESSAGES = {
   name: 'lock_buffered_messages',
   text: `
-SELECT id, cardinality(received_by) AS "receiverCount"
+SELECT id, cardinality(received_by) AS "receiverCount", instance_id AS "ownerId"
 FROM buffered_message
 WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-/** Locks messages, and returns for each locked id the number of processes that have received it (M2). */
+export interface LockedMessage {
+  /** So many processes have received the message. */
+  readonly receiverCount: number;
+  /** The message is in the mailbox of this instance. */
+  readonly ownerId: string | null;
+}
+
+/** Locks messages, and returns for each locked id what may have changed since it was read (M2). */
 export async function lockBufferedMessages(
   runner: StatementRunner,
   ids: readonly string[],
-): Promise<ReadonlyMap<string, number>> {
-  const rows = await runner.run<{ id: string; receiverCount: number }>(LOCK_BUFFERED_MESSAGES, [ids]);
-  return new Map(rows.map(({ id, receiverCount }) => [id, receiverCount]));
+): Promise<ReadonlyMap<string, LockedMessage>> {
+  const rows = await runner.run<LockedMessage & { readonly id: string }>(LOCK_BUFFERED_MESSAGES, [ids]);
+  return new Map(rows.map((row) => [row.id, row]));
 }
 
 /** The messages of one queue that have the same receivers and may start the same processes. */
@@ -119,7 +147,7 @@ CROSS JOIN LATERAL (
   FROM (
     SELECT may_start, received_by, position, expires_at
     FROM buffered_message
-    WHERE lookup_keys @> ARRAY[k.queue_key]
+    WHERE lookup_keys @> ARRAY[k.queue_key] AND instance_id IS NULL
     OFFSET 0
   ) AS m
   WHERE m.expires_at > now()
@@ -142,7 +170,7 @@ export interface BufferedDuplicate extends InboxKey {
 export const FIND_BUFFERED_DUPLICATES = {
   name: 'find_buffered_duplicates',
   text: `
-SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, m.expires_at <= now() AS "isExpired",
+SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, (m.expires_at <= now()) IS TRUE AS "isExpired",
   m.content_digest AS "contentDigest", m.may_be_unhashed AND m.content_digest IS NULL AS "isUnhashed"
 FROM ${INBOX_KEYS.text('many').rows} AS k
 CROSS JOIN LATERAL (
@@ -266,15 +294,19 @@ export const INSERT_BUFFERED_MESSAGES = {
   name: 'insert_buffered_messages',
   text: `
 INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-  content_type, body, may_start, received_by, cause_id, content_digest, expires_at, recheck_at)
+  content_type, body, may_start, received_by, cause_id, content_digest, instance_id, queue_id, queue_number, created_at,
+  expires_at, recheck_at)
 SELECT m.id, m.tenant, m.module, m.channel, ${list('m.lookup_keys')}, ${list('m.correlation_keys')},
   m.dedup_key, m.headers, m.content_type, m.body, ${list('m.may_start')}, ${list('m.received_by')},
-  m.cause_id, m.content_digest, now() + m.keep_ms * interval '1 millisecond',
-  CASE WHEN m.received_by = '[]' THEN now() + interval '10 seconds' END
+  m.cause_id, m.content_digest, m.instance_id, m.queue_id, m.queue_number, COALESCE(to_timestamp(m.at_ms / 1000), now()),
+  CASE WHEN m.instance_id IS NULL THEN now() + m.keep_ms * interval '1 millisecond' END,
+  CASE WHEN m.received_by = '[]' AND m.instance_id IS NULL THEN now() + interval '10 seconds' END
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jsonb[], $7::text[], $8::text[],
-  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::double precision[], $14::uuid[], $15::text[])
+  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::double precision[], $14::uuid[], $15::text[],
+  $16::uuid[], $17::integer[], $18::integer[], $19::double precision[])
   WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-    content_type, body, may_start, received_by, keep_ms, cause_id, content_digest, number)
+    content_type, body, may_start, received_by, keep_ms, cause_id, content_digest, instance_id, queue_id, queue_number,
+    at_ms, number)
 ORDER BY m.number
 ${guardKey('(tenant, module, channel, dedup_key) WHERE dedup_key IS NOT NULL', 'body')}`,
 };
@@ -300,6 +332,10 @@ export function insertBufferedMessages(
     rows.map((row) => row.keepMs),
     rows.map((row) => row.causeId ?? null),
     rows.map((row) => runner.cipher.seal(row.contentDigest ?? null, row.tenant)),
+    rows.map((row) => row.place?.instanceId ?? null),
+    rows.map((row) => row.place?.queueId ?? null),
+    rows.map((row) => row.place?.number ?? null),
+    rows.map((row) => row.acceptedAtMs ?? null),
   ]);
 }
 
@@ -341,8 +377,10 @@ export const DELETE_BUFFERED_MESSAGES = {
   text: `
 DELETE FROM buffered_message
 WHERE id = ANY($1::uuid[])
-RETURNING id`,
+RETURNING ${PLACE} AS place`,
 };
 
-/** Returns the number of deleted messages. It waits for any commit that is delivering one of them. */
-export const deleteBufferedMessages = returningCount<[ids: readonly string[]]>(DELETE_BUFFERED_MESSAGES);
+/** Returns a row for each deleted message. It waits for any commit that is delivering one of them. */
+export const deleteBufferedMessages = returningRows<Pick<StoredMessage, 'place'>, [ids: readonly string[]]>(
+  DELETE_BUFFERED_MESSAGES,
+);

@@ -21,14 +21,17 @@ export interface BufferedMessageSummary {
   readonly contentType: string | null;
   readonly bodyBytes: number;
   readonly createdAt: Date;
-  readonly expiresAt: Date;
+  /** A message in the mailbox of an instance never expires. */
+  readonly expiresAt: Date | null;
+  readonly instanceId: string | null;
 }
 
 type StoredSummary = Omit<BufferedMessageSummary, 'headers'> & { readonly headers: string };
 
 const SUMMARY_COLUMNS = `id, tenant, NULLIF(module, '') AS module, channel, correlation_keys AS "correlationKeys",
   dedup_key AS "dedupKey", received_by AS "receivedBy", headers, content_type AS "contentType",
-  octet_length(body) AS "bodyBytes", ${headOf('body')}, created_at AS "createdAt", expires_at AS "expiresAt"`;
+  octet_length(body) AS "bodyBytes", ${headOf('body')}, created_at AS "createdAt", expires_at AS "expiresAt",
+  instance_id AS "instanceId"`;
 
 /** The messages that have not expired, oldest first. Uses the primary key. */
 export async function listBufferedMessages(
@@ -38,7 +41,7 @@ export async function listBufferedMessages(
 ): Promise<Page<BufferedMessageSummary>> {
   const builder = rowsInScope(database, 'buffered_message', filter.scope)
     .select(database.knex.raw(SUMMARY_COLUMNS))
-    .whereRaw('expires_at > now()');
+    .whereRaw('(expires_at IS NULL OR expires_at > now())');
   whereFiltered(builder, filter, lists.bufferedMessages, {
     correlationKey: bound('? = ANY(correlation_keys)'),
   });

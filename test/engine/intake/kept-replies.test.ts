@@ -30,7 +30,7 @@ function wallet(module, more = '') {
           - when: =points = 0
             steps: [{ end: empty }]
         id: anything-left
-      - { wait: redeem, variable: ask }`;
+      - { wait: redeem, variable: ask, queue: ${module !== 'unbuffered'} }`;
   const buffer = module === 'unbuffered' ? '' : 'buffer: PT1H, ';
   return {
     'package.yaml': `labels: { tenant: test, module: ${module}, version: 1.0.0 }`,

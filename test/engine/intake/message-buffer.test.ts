@@ -46,10 +46,10 @@ for (const target of testDatabases()) {
       );
       const [row] = await listed('a');
       assert.deepEqual([row?.['id'], row?.['channel'], row?.['module']], [messageId, 'payments', 'main']);
-      assert.equal(
-        Date.parse(String(row?.['expiresAt'])) - Date.parse(String(row?.['createdAt'])),
-        3_600_000,
-      );
+      assert.deepEqual([row?.['instanceId'], row?.['expiresAt']], [id, null]);
+      await pay('nobody');
+      const [{ createdAt, expiresAt }] = await listed('nobody');
+      assert.equal(Date.parse(expiresAt) - Date.parse(createdAt), 3_600_000);
       await work();
       assert.deepEqual(await resultOf(id), { ref: 'a', n: 1 });
       assert.deepEqual(await listed('a'), []);

@@ -5,6 +5,7 @@ import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { DUE_KINDS } from '../../../../engine/turns/resume-preview.ts';
+import { bufferedMessageSchemas } from './buffered-messages.ts';
 import { decisionSchemas } from './decisions.ts';
 import { deliverySchemas } from './deliveries.ts';
 import { erasureSchemas } from './erasure.ts';
@@ -544,24 +545,6 @@ const deadLetters: Readonly<Record<string, Schema>> = {
     status: { const: 'REPLAYED' },
   }),
   DiscardDeadLetterAnswer: object({ deadLetterId: uuid, status: { const: 'DISCARDED' } }),
-  BufferedMessage: object({
-    id: uuid,
-    tenant: text,
-    module: { ...orNull(text), description: 'Null for a Camunda 8 publication, which is for every module.' },
-    channel: text,
-    correlationKeys: {
-      ...listOf(text),
-      description: 'Its alias values, and the instance whose send it answers.',
-    },
-    dedupKey: orNull(text),
-    receivedBy: { ...listOf(text), description: 'The processes that have received a Camunda 8 publication.' },
-    contentType: orNull(text),
-    bodyBytes: count,
-    createdAt: instant,
-    expiresAt: instant,
-  }),
-  BufferedMessagePage: page('messages', 'BufferedMessage'),
-  DiscardMessageAnswer: object({ messageId: uuid, status: { const: 'DISCARDED' } }),
 };
 
 const recordName: Readonly<Record<string, Schema>> = { tenant: text, store: text, key: text };
@@ -589,6 +572,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...userTaskSchemas,
   ...deliverySchemas,
   ...deadLetters,
+  ...bufferedMessageSchemas,
   ...incidentSchemas,
   ...eventSchemas,
   ...dataStores,

@@ -109,6 +109,7 @@ export const USUAL = names(`
   drop_job may_be_queued read_key_holder read_previous_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist
+  adopt_messages delete_queued_messages read_in_transit read_oldest_sent read_queued_message return_to_buffer
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
@@ -314,6 +315,7 @@ export const SCANS: Record<string, Scan> = {
     1_000,
   ],
   count_waiting: ['waiting_message', 'It counts the messages that wait for room, whose number has a limit.'],
+  read_in_transit: ['buffer_check', 'It reads the open checks, and only if a buffered message has the key.'],
   delete_expired_messages: ['buffer_check', 'It reads the open checks, which the same loop keeps few.'],
   erase_instance_rows: ERASURE,
   find_locked_tasks: [
