@@ -139,6 +139,21 @@ for (const target of testDatabases()) {
       await shop.untilLetters(1);
     });
 
+    it('lets a timer wait for an older message in the send queue', async () => {
+      const shop = await Shop.open(engine, HIRE, { back: {} });
+      const sql = (text) => engine.engine.database.run({ name: '', text }, []);
+      const due = new Date(Date.now() + 3_000).toISOString();
+      const id = await shop.start({ ref: 'A', due });
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'default/${shop.module}/back')`);
+      await untilPast(due);
+      const task = await shop.task();
+      // The row is as an outage leaves it: older than the deadline, and not yet seen by the loop.
+      await sql(`INSERT INTO send_queue (id, kind, tenant, module, channel, headers, body, created_at)
+        VALUES (gen_random_uuid(), 'message', 'default', '${shop.module}', 'back', '{}', '{"ref":"A"}', '${due}'::timestamptz - interval '1 second')`);
+      await engine.complete(task, {});
+      assert.deepEqual((await engine.ended(id)).ends, ['end-in-time']);
+    });
+
     it('keeps a buffered message past its expiry once its instance has the key', async () => {
       const shop = await Shop.open(engine, PAYMENT, { pay: { buffer: 'PT1H' } });
       await shop.send('pay', { ref: 'A', n: 1 });
