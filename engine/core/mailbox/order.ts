@@ -7,6 +7,7 @@
  * O3 A failed instance takes only its deadlines, and a paused one takes nothing.
  */
 import { firstOf, matchingWaits } from '../data/correlation.ts';
+import { isExclusiveRun } from '../semantics/replies.ts';
 import { deadlinesOf } from '../state/deadlines.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Wait, WaitOf } from '../state/snapshot.ts';
@@ -77,10 +78,4 @@ export class Order {
 export function isOrdered(step: Step, wait: Wait): boolean {
   const isEvent = wait.kind === 'message' || (wait.kind === 'timer' && wait.purpose === 'event');
   return isEvent && !step.scopeOf(wait).graph.rules.isOfOtherEngine;
-}
-
-function isExclusiveRun({ kind, graph, elementId }: LiveScope): boolean {
-  if (kind !== undefined) return false;
-  const node = graph.node(elementId);
-  return node.kind === 'subProcess' && node.variant.kind === 'event' && node.variant.isExclusive === true;
 }

@@ -19,7 +19,7 @@ import { awaitLaterTimes } from '../timers/later-times.ts';
 import { noteFlow } from './coverage.ts';
 import { waitForEvent, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
-import { takeRequest, isHandlerRun } from './replies.ts';
+import { isExclusiveRun, isHandlerRun, takeRequest } from './replies.ts';
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */
 export function messageOccurs(
@@ -52,13 +52,16 @@ export function messageOccurs(
   if (token !== null) takeRequest(step, token, message, earlier);
   else if (!('tokens' in holder)) takeRequest(step, holder, message);
   const isHeld = token !== null && source.mergesPayload && holdPayload(token, message.payload);
+  const hasOwnCopy =
+    token !== null && node.kind === 'startEvent' && !source.mergesPayload && isHandlerRun(token.scope);
+  // An exclusive run has only its own copy, because a step beside it may use the same name.
+  const isOnlyOwn = hasOwnCopy && isExclusiveRun(token.scope);
   if (token === null) assignAll(holderScope(holder).scope, variablesOf(source, payload));
-  else if (!isHeld) assignOnArrival(step, token, variablesOf(source, payload));
+  else if (!isHeld && !isOnlyOwn) assignOnArrival(step, token, variablesOf(source, payload));
   if (token === null) return;
   token.message = message;
   // The next message overwrites the outer variable, perhaps while this run still needs its own.
-  if (node.kind === 'startEvent' && !source.mergesPayload && isHandlerRun(token.scope))
-    define(token.scope, source.variable, payload);
+  if (hasOwnCopy) define(token.scope, source.variable, payload);
 }
 
 /** Triggers a timer event that is due. The timeouts and retries of calls are handled elsewhere. BPMN 2.0.2 §13.5.1, §10.5.5. */

@@ -51,6 +51,12 @@ export function isHandlerRun({ kind, parent, graph, elementId }: LiveScope): boo
   );
 }
 
+export function isExclusiveRun({ kind, graph, elementId }: LiveScope): boolean {
+  if (kind !== undefined) return false;
+  const node = graph.node(elementId);
+  return node.kind === 'subProcess' && node.variant.kind === 'event' && node.variant.isExclusive === true;
+}
+
 /** Tells the sender of a handler's message that something else has interrupted the handler (R4). Call it before its tokens go. */
 export function interruptRequests(step: Step, run: LiveScope): void {
   const { owner } = run;

@@ -139,6 +139,15 @@ for (const [title, block] of Object.entries(BLOCKS)) {
       ]);
     });
 
+    test("a handler's message does not overwrite that of a step", () => {
+      const echo = (id: string) => ({ id, send: 'log', body: '=payload' });
+      const steps = [{ wait: 'order' }, call('work'), echo('last')];
+      const instance = running(steps, [beside('note', [echo('each')])]);
+      instance.deliver('wait-order', 'the order').deliver('note', 'a note').answer('work');
+      const logged = instance.sends.filter(({ channel }) => channel === 'log').map(({ body }) => body);
+      assert.deepEqual(logged, ['a note', 'the order']);
+    });
+
     test('each run of a handler has its own message, which nothing else can read', () => {
       const echo = (id: string) => ({ id, send: 'log', body: '=payload' });
       assert.deepEqual(
