@@ -2,9 +2,12 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { anyType } from '../../feel/check/static-type.ts';
-import type { PackageModel } from '../../model/package-model.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
+import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
+import { calledIdsOf } from '../lint/called-processes.ts';
+import { registeredAliasesOf } from '../lint/registered-aliases.ts';
 import { takesMessage } from '../lint/waiting-nodes.ts';
 import { neededFields, type Need, type NeededFields, type Sent } from '../nulls/needed-fields.ts';
 import { causeInType } from '../nulls/null-search.ts';
@@ -58,14 +61,21 @@ export class FlowChanges {
     ];
   }
 
-  /** Finds a wait that was open as soon as its instance had started, and now opens later. */
-  ofEarlyMessages({ old, next }: Route): Change {
+  /** Finds a wait that was open as soon as its instance had started, and now loses a message until it opens, or that queues less. */
+  ofEarlyMessages({ old, next }: Route, channel: ChannelDefinition): Change {
     const waitsOf = (receivers: Route['old']) =>
       receivers.filter(({ isStart, node }) => !isStart && takesMessage(node));
-    const isLater = waitsOf(next).length > 0 && this.#isPutOff(waitsOf(old), waitsOf(next));
+    const isLost = waitsOf(next).some((wait) => !getsEarlyMessage(wait, channel));
+    const isLater = isLost && this.#isPutOff(waitsOf(old), waitsOf(next));
+    const hasChosen = [...old, ...next].some(({ source }) => source?.queue !== undefined);
+    const queuesLess =
+      hasChosen && waitsOf(old).length > 0 && leastQueueOf(waitsOf(next)) < leastQueueOf(waitsOf(old));
     return [
       'early',
-      differences([isLater && 'its wait opened with the start, and now opens after a step that waits']),
+      differences([
+        isLater && 'its wait opened with the start, and now opens after a step that waits',
+        !isLater && queuesLess && 'its wait now takes fewer of the messages that come while it is closed',
+      ]),
     ];
   }
 
@@ -125,6 +135,35 @@ export class FlowChanges {
     );
     return this.#forms.size > 1;
   }
+}
+
+/** An instance queues a message if it has held the key since its start. Otherwise only the channel's buffer can keep it. */
+function getsEarlyMessage(
+  { process, processes, source, aliases }: Receiver,
+  channel: ChannelDefinition,
+): boolean {
+  if (source?.queue === false) return false;
+  if (channel.bufferMs !== undefined) return true;
+  if (process.rules.isOfOtherEngine) return false;
+  const callers = [...processes.values()].filter((other) => other !== process && calls(other, process));
+  const isHeldBy = (holder: ProcessDefinition): boolean =>
+    registeredAliasesOf(holder).some(
+      ({ alias, isAtStart }) => isAtStart && aliases.some(({ name }) => name === alias.name),
+    );
+  return isHeldBy(process) || (callers.length > 0 && callers.every(isHeldBy));
+}
+
+/** Counts the early messages that the strictest of the waits takes. */
+function leastQueueOf(waits: readonly Receiver[]): number {
+  return waits.reduce((least, { node, source }) => {
+    const staysOpen = 'isInterrupting' in node && !node.isInterrupting;
+    if (staysOpen || source?.queue === true) return least;
+    return Math.min(least, source?.queue === false ? 0 : 1);
+  }, Infinity);
+}
+
+function calls({ nodes }: ProcessDefinition, { id }: ProcessDefinition): boolean {
+  return [...nodes.values()].some((node) => node.kind === 'callActivity' && calledIdsOf(node).includes(id));
 }
 
 function byField(needs: readonly Need[]): ReadonlyMap<string, readonly Need[]> {

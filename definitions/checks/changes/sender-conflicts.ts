@@ -75,7 +75,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       add('sender', retypings(flows, route));
       if (holdsRequests(old, route.old) && holdsRequests(next, route.next))
         for (const change of flows.ofReplies(route)) add(...change);
-      if (next.bufferMs === undefined) add(...flows.ofEarlyMessages(route));
+      add(...flows.ofEarlyMessages(route, next));
       add('sender', oneSidedChanges(before, after, route));
       if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);

@@ -215,7 +215,7 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     ...ofSender,
     code: ADVICE,
     harm: (versions) => `a prompt message that ${versions} takes may now come too early, and be refused`,
-    remedy: () => 'Give the channel a `buffer`, which keeps an early message until its wait opens',
+    remedy: () => "Keep the wait's `queue`, and give the start the wait's alias or the channel a `buffer`",
   },
   'slow-reply': {
     ...ofSender,

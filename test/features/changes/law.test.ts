@@ -49,10 +49,12 @@ for (const target of anyDatabase()) {
         ['quoteBody: usual > renamed', {}],
         ['quoteStep: none > computes', {}],
         ['holdStep: none > waits', {}],
+        ['holdStep: none > waits without a queue', {}],
+        ['holdStep: waits > waits without a queue', {}],
       ].map(([title, others]) => plainTrial(changeOf(title), 'idle', others));
       const { counts, reports } = await campaign(judge, trials);
       assert.deepEqual(reports, []);
-      assert.deepEqual(counts, { 'reported and harmful': 6, 'silent and harmless': 1 });
+      assert.deepEqual(counts, { 'reported and harmful': 7, 'silent and harmless': 2 });
     });
 
     it('holds for random changes to random packages', async () => {

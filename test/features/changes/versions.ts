@@ -180,9 +180,16 @@ export const TRAITS = {
   notices: harmless({ none: undefined, sent: 'notices' }),
   signal: trait(named('recall', 'withdrawal')),
   holdStep: trait(
-    { none: [], sets: [{ set: { isHeld: true } }], waits: [{ 'user-task': 'Check' }] },
+    {
+      none: { steps: [] },
+      sets: { steps: [{ set: { isHeld: true } }] },
+      waits: { steps: [{ 'user-task': 'Check' }] },
+      'waits without a queue': { steps: [{ 'user-task': 'Check' }], queue: false },
+    },
     'none > sets',
-    'waits > *',
+    'none > waits',
+    'waits > none',
+    'waits > sets',
   ),
   quoteAck: trait({ default: undefined, ...named('on-complete', 'on-persist') }, 'default > on-complete'),
   quoteFlow: trait(named('replies', 'silent', 'gone')),
@@ -415,8 +422,13 @@ function flowsOf(version) {
     hold: {
       steps: [
         { start: 'holds', variable: 'hold', alias: { hold: '=hold.id' } },
-        ...version.holdStep,
-        { wait: 'releases', variable: 'release', alias: { hold: '=release.id' } },
+        ...version.holdStep.steps,
+        {
+          wait: 'releases',
+          variable: 'release',
+          alias: { hold: '=release.id' },
+          queue: version.holdStep.queue,
+        },
       ],
     },
     leave: {

@@ -91,8 +91,9 @@ const mergedKey = (field) => ({
   ],
 });
 const book = { call: 'book' };
-const working = (steps, more) => ({
-  ...flow(...steps),
+/** The key of `wait` is not held from the start, so an early message finds no instance. */
+const working = (steps, more, key = 'other') => ({
+  steps: [{ start: 'in', variable: 'o', alias: { [key]: '=o.id' } }, ...steps],
   channels: [inbound, { name: 'more', transport: 'http', ...more }, { name: 'book', transport: 'pull' }],
 });
 const advice = (text) => new RegExp(`^SUTRA.CHANGE.SENDERS_UNKNOWN .*${text}.*$`);
@@ -100,6 +101,28 @@ const advice = (text) => new RegExp(`^SUTRA.CHANGE.SENDERS_UNKNOWN .*${text}.*$`
 /** Each row has the old version, the new one, and their findings or null. */
 const changes = {
   'a call before a prompt wait': [working([wait]), working([book, wait]), advice('too early.*`buffer`')],
+  'a call before a wait whose key the start has': [
+    working([wait], {}, 'id'),
+    working([book, wait], {}, 'id'),
+    null,
+  ],
+  'a call before the flow of such a wait': [
+    ...[[], [book]].map((first) =>
+      withSub(working([...first, { flow: 'sub' }], {}, 'id'), { steps: [wait] }),
+    ),
+    null,
+  ],
+  'a call before a wait that queues nothing': [
+    working([wait], {}, 'id'),
+    working([book, { ...wait, queue: false }], { buffer: 'PT1H' }, 'id'),
+    advice('too early'),
+  ],
+  'a wait that no longer takes a stream': [
+    working([{ ...wait, queue: true }]),
+    working([wait]),
+    advice('fewer'),
+  ],
+  'a wait that now takes a stream': [working([wait]), working([{ ...wait, queue: true }]), null],
   'a call before a wait in a block': [
     working([inTime([wait], stop)]),
     working([inTime([book, wait], stop)]),
