@@ -51,6 +51,12 @@ const EDITS: readonly Edit[] = [
     to: 'input: urn:mail\n      effect: harmless\n',
     sentence: DECLARE_EFFECT,
   },
+  {
+    file: 'examples/agent/workflow/flows/chat.yaml',
+    from: '- channel: follow-ups\n',
+    to: '- channel: follow-ups\n            queue: true\n',
+    sentence: 'Give such a wait `queue: true` to keep what it did, or `queue: false`.',
+  },
 ];
 
 /** The flags of `sutra create` for each of its templates, by the folder that it makes. */
