@@ -13,6 +13,7 @@ for (const [name, count] of Object.entries({
   saga: 3,
   'nightly-batch': 3,
   claim: 7,
+  booking: 8,
   'expense-approval': 3,
   payment: 4,
   'payment-message': 3,

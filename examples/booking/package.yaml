@@ -1,0 +1,4 @@
+labels:
+  tenant: acme
+  module: rentals
+  version: 1.0.0
