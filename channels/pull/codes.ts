@@ -105,9 +105,9 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The task was asked for by its id, but its instance has failed, its deadline has passed, or its contract allows no attempt now.',
+      'The task was asked for by its id, but its instance has failed or is paused, its deadline has passed, or its contract allows no attempt now.',
     remedy:
-      'Nothing was changed. After the instance was repaired and retried, the task can be locked again; one past its deadline is withdrawn by the timer of its call.',
+      'Nothing was changed. After the instance was repaired or resumed, the task can be locked again; one past its deadline is withdrawn by the timer of its call.',
   },
   'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED': {
     httpStatus: 422,

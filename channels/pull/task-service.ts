@@ -297,7 +297,7 @@ export class TaskService {
       if (task !== undefined && task.lockOwner !== null) await this.settleLostLock(taskId);
     }
     const why =
-      'cannot be locked now: its instance has failed, its deadline has passed, or its contract does not allow another attempt yet';
+      'cannot be locked now: its instance has failed or is paused, its deadline has passed, or its contract does not allow another attempt yet';
     throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
   }
 

@@ -322,7 +322,7 @@ export const metricTable = {
   },
   sutra_signal_deliveries_total: {
     kind: 'counter',
-    help: 'Signal deliveries, by outcome: done, dropped (the wait has ended), held (the instance has failed), gone or busy.',
+    help: 'Signal deliveries, by outcome: done, dropped (the wait has ended), held (the instance has failed or is paused), gone or busy.',
     labels: ['outcome'],
   },
   sutra_signal_lag_seconds: {

@@ -8,7 +8,7 @@
  * H2 Tasks are dealt round-robin to fetches in their order of arrival, highest priority first. A fetch gets no more
  *    than it asked for, for each channel and in total. Before that, a task with large values goes to an idle worker that
  *    has them (`value-holders.ts`).
- * H3 A task whose instance failed in the same commit is held, and is not handed off.
+ * H3 A task whose instance failed or was paused in the same commit is held, and is not handed off.
  * H4 If the commit fails, the fetch runs its own claim and gets the wake-ups that it missed. The same happens if its
  *    task was not inserted locked because the deadline had passed, or because its chain has a rival.
  * H5 The bodies that one commit hands off have the same size limit as those of a claim. Further tasks are inserted unlocked.

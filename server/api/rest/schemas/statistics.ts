@@ -181,7 +181,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         ready: { ...count, description: 'Tasks that wait for a worker.' },
         locked: count,
         delayed: { ...count, description: 'Tasks that wait for the time of their next attempt.' },
-        held: { ...count, description: 'Tasks of failed instances.' },
+        held: { ...count, description: 'Tasks of failed or paused instances.' },
         failed: { ...count, description: 'Terminal tasks.' },
         oldestReadyAt: orNull(instant),
       }),
