@@ -12,6 +12,8 @@ export interface DueEvent {
   readonly name: string | null;
   /** A timer has been due since then, or a message or signal has waited. A result has no time. */
   readonly since: Date | null;
+  /** So many messages are queued for the wait. `since` is that of the first. */
+  readonly count?: number;
 }
 
 export interface HeldSignal {
@@ -32,10 +34,12 @@ export function dueOnResume(
     .filter(({ id, kept }) => kept !== undefined && !leftIds.has(id))
     .sort((one, other) => (one.kept?.sequence ?? 0) - (other.kept?.sequence ?? 0))
     .map(({ elementId, channel }): DueEvent => ({ kind: 'result', elementId, name: channel, since: null }));
-  const later: DueEvent[] = [];
-  for (const wait of waitsAfter) {
-    // An instance that stays failed takes only its deadlines.
-    if (after.status === 'failed' && after.deadlineIds?.includes(wait.id) !== true) continue;
+  // An instance that stays failed takes only its deadlines.
+  const open = waitsAfter.filter(
+    ({ id }) => after.status !== 'failed' || after.deadlineIds?.includes(id) === true,
+  );
+  const later = queuedFor(open, after);
+  for (const wait of open) {
     const { elementId } = wait;
     if (wait.kind === 'timer' && wait.dueAtMs <= nowMs)
       later.push({ kind: 'timer', elementId, name: null, since: new Date(wait.dueAtMs) });
@@ -45,6 +49,18 @@ export function dueOnResume(
       later.push({ kind: 'signal', elementId, name: shownName(wait.name, wait), since });
   }
   return [...results, ...later.sort((one, other) => Number(one.since) - Number(other.since))];
+}
+
+/** Lists the queues on whose channels a wait is open. */
+function queuedFor(waits: readonly Wait[], { mailbox }: Snapshot): DueEvent[] {
+  return (mailbox?.queues ?? []).flatMap(({ channel, head, count }): DueEvent[] => {
+    const wait = waits.find((each) => each.kind === 'message' && each.channel === channel);
+    if (wait === undefined) return [];
+    const { elementId } = wait;
+    return [
+      { kind: 'message', elementId, name: shownName(channel, wait), since: new Date(head.atMs), count },
+    ];
+  });
 }
 
 function waitsOf({ waits, parts = [] }: Snapshot): readonly Wait[] {

@@ -23,6 +23,8 @@ export interface ResumedInstance extends ChangedInstance {
       /** The channel of a result or message, or the name of a signal. */
       readonly name: string | null;
       readonly since: string | null;
+      /** So many messages are queued for the wait. */
+      readonly count?: number;
     }[];
   };
 }

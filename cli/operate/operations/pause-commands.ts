@@ -1,8 +1,8 @@
 /** `sutra instance pause` and `sutra instance resume`. */
 import type { Command } from 'commander';
-import { rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
+import { numberOf, rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
 import { changeCommand, openInstances } from '../change-commands.ts';
-import type { ChangeResult } from '../changes.ts';
+import { inWords, type ChangeResult } from '../changes.ts';
 import { openInstanceFilters } from '../filters.ts';
 import type { ChangeCommand, Selection } from '../run-change.ts';
 import { formatTable, type Column } from '../table.ts';
@@ -60,11 +60,16 @@ export function pauseCommands(): readonly Command[] {
 
 const dueColumns: readonly Column<Row>[] = [
   { title: 'ID', value: (row) => shown(row, 'id'), isWhole: true },
-  { title: 'WOULD TAKE', value: (row) => shown(row, 'kind'), isWhole: true },
+  { title: 'WOULD TAKE', value: kindOf, isWhole: true },
   { title: 'ELEMENT', value: (row) => shown(row, 'elementId') },
   { title: 'SINCE', value: (row) => shown(row, 'since'), isWhole: true },
   { title: 'WHAT', value: (row) => shown(row, 'name') },
 ];
+
+function kindOf(row: Row): string {
+  const count = numberOf(row, 'count');
+  return count === null ? shown(row, 'kind') : inWords(count, shown(row, 'kind'));
+}
 
 function dueRows({ id, answer, error }: ChangeResult): readonly Row[] {
   if (error !== null) return [{ id, kind: 'refused', name: `${error.detail} [${error.code}]` }];

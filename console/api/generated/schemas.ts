@@ -1404,6 +1404,7 @@ export type TurnPreview = {
     elementId: string | null;
     name: string | null;
     since: string | null;
+    count?: number;
   }>;
   stores: ReadonlyArray<string>;
   deadJoins: ReadonlyArray<string>;

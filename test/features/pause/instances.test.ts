@@ -133,6 +133,46 @@ for (const target of testDatabases()) {
       await eventually(async () => (await stage.status(id)) === 'CALL.TIMEOUT');
     });
 
+    it('queues a message, and afterwards takes it in order with a timer', async () => {
+      const stage = await deploy({ a: null });
+      const { engine, module } = stage;
+      const wait = [
+        {
+          channel: `${module}-paid`,
+          id: 'paid',
+          variable: 'payment',
+          alias: { key: '=payment.key' },
+          steps: [{ set: { outcome: 'paid' }, id: 'in-time' }],
+        },
+        { timer: 'PT2S', id: 'overdue', steps: [{ set: { outcome: 'late' }, id: 'too-late' }] },
+      ];
+      const files = stage.files({}, [], {}, '2');
+      const { channels } = JSON.parse(files['channels.yaml']);
+      const paid = { ...channels[0], name: `${module}-paid`, bind: `POST /channels/${module}-paid` };
+      await engine.deploy({
+        ...files,
+        'channels.yaml': JSON.stringify({ channels: [...channels, paid] }),
+        'flows/p.yaml': JSON.stringify({
+          steps: [{ start: module, variable: 'order', alias: { key: '=order.key' } }, { wait }],
+        }),
+      });
+      const pay = async (key: string): Promise<number> =>
+        (await engine.post(`/channels/${module}-paid`, { key })).status;
+      const [punctual, late] = [await stage.start({ key: 'A' }), await stage.start({ key: 'B' })];
+      await Promise.all([pause(engine, punctual), pause(engine, late)]);
+      assert.equal(await pay('A'), 202);
+      assert.deepEqual(await untilDue(engine, late, 1), ['timer overdue']);
+      assert.equal(await pay('B'), 202);
+      assert.deepEqual(await untilDue(engine, punctual, 2), ['message paid', 'timer overdue']);
+      assert.deepEqual(await due(engine, late), ['timer overdue', 'message paid']);
+      await Promise.all([resume(engine, punctual), resume(engine, late)]);
+      const ended = [await engine.ended(punctual), await engine.ended(late)];
+      assert.deepEqual(
+        ended.map(({ variables }) => variables.outcome),
+        ['paid', 'late'],
+      );
+    });
+
     it('keeps a signal, and lets nobody complete a user task', async () => {
       const stage = await deploy({}, [
         {

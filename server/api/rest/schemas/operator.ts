@@ -431,6 +431,7 @@ const instances: Readonly<Record<string, Schema>> = {
             elementId: orNull(text),
             name: orNull(text),
             since: orNull(instant),
+            'count?': { ...count, description: 'So many messages are queued for the wait.' },
           }),
         ),
         description:
