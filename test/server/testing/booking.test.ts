@@ -83,7 +83,7 @@ test('a booking takes its messages and its deadlines one by one, in their order'
       release: noted('release'),
     },
   });
-  t.after(engine.stop);
+  t.after(() => engine.stop());
   const inHours = (hours: number): string => new Date(Number(engine.now) + hours * HOUR_MS).toISOString();
   let count = 0;
 
