@@ -11,8 +11,8 @@ import {
   type TimerDefinition,
 } from '../../model/model.ts';
 import { allAccessesOf, overlap, readsIn } from '../../model/variables/accesses.ts';
+import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { runScopesOf } from '../../model/variables/run-scopes.ts';
-import { localsOf } from '../../model/variables/variable-writes.ts';
 import { Concurrency } from './concurrency.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { boundariesOf, reachableFrom, scopesOf, type ScopeGraph } from './scope-graph.ts';
@@ -81,7 +81,9 @@ class WriterSearch {
       const node = this.#process.nodes.get(id);
       if (node === undefined) return true;
       const isDeclared = node.kind === 'subProcess' && node.variables.has(name);
-      return isDeclared || localsOf(node).includes(name) || byLoopId.get(id)?.own.has(name) === true;
+      return (
+        isDeclared || readsAndWrites(node).locals.includes(name) || byLoopId.get(id)?.own.has(name) === true
+      );
     };
     return this.#chainOf(nodeId).find(isOwner) ?? this.#process.id;
   }

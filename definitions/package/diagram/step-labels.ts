@@ -4,6 +4,7 @@ import {
   AT_MOST,
   type ChooseStep,
   type FlowMessage,
+  type FlowTimer,
   type Handler,
   type Pair,
   type RepeatStep,
@@ -83,12 +84,17 @@ export function triggerLabel(trigger: Trigger): string {
     case 'message':
       return brief(trigger.source.type?.text ?? trigger.source.channel.text);
     case 'timer':
-      return timerWords(trigger.timer.kind, trigger.timer.value.text);
+      return timeLabel(trigger.timer);
     case 'signal':
       return brief(trigger.signal.text);
     case 'condition':
       return conditionWords(trigger.condition.text);
   }
+}
+
+function timeLabel({ kind, value, calendar }: FlowTimer): string {
+  const words = timerWords(kind, value.text);
+  return calendar === undefined ? words : `${words} (${brief(calendar.text)})`;
 }
 
 export function waitLabel(trigger: Trigger): string {
@@ -106,8 +112,8 @@ const OWN_ERRORS: ReadonlyMap<string, string> = new Map([
 export function handlerLabel(handler: Handler): string {
   if (handler.kind === 'message') return triggerLabel(handler);
   if (handler.kind === 'timeout') {
-    const { kind, value } = handler.timer;
-    const words = timerWords(kind, value.text);
+    const { kind } = handler.timer;
+    const words = timeLabel(handler.timer);
     return kind === 'every' ? words : `${kind} ${words}`;
   }
   const { kind, code } = handler;

@@ -149,6 +149,29 @@ test('a migrated timer keeps its time, and follows its new expression from the n
   assert.deepEqual(dueDays(instance.set({ extended: day(4) })), [4]);
 });
 
+test('a timer that has fired still knows its last firing after a migration', () => {
+  const flow = (id: string): string =>
+    `steps: [{ try: [{ call: work }], on-timeout: { id: ${id}, at: =until, continue: true, steps: [] } }]`;
+  const instance = betweenPackages(packageOf(flow('fee')), packageOf(flow('charge')));
+  migrated(instance.start({ variables: { until: day(2) } }).fire('fee'), { fee: 'charge' });
+  assert.deepEqual(dueDays(instance.set({ until: day(1) })), []);
+  assert.deepEqual(dueDays(instance.set({ until: day(3) })), [3]);
+  assert.equal(instance.fire('charge').answer('call-work').status, 'completed');
+});
+
+test('an instance whose timer has failed can be cancelled, or moved past the timer', () => {
+  const failed = (): Instance => {
+    const instance = instanceOf(
+      'steps: [{ id: due, wait: { timer: { at: =until } } }, { id: next, call: work }]',
+    );
+    return instance.start({ variables: { until: day(1) } }).set({ until: null });
+  };
+  assert.equal(failed().cancel().status, 'terminated');
+  const instance = failed();
+  instance.mustAdvance({ kind: 'move', moves: [{ from: 'due', tokenId: null, to: 'next' }], variables: {} });
+  assert.deepEqual([instance.status, instance.active], ['running', ['next']]);
+});
+
 function moved(instance: Instance, elementId: string, days: number): Instance {
   const waitId = instance.wait('timer', elementId).id;
   return instance.mustAdvance({ kind: 'setTimer', waitId, dueAtMs: START_MS + days * DAY_MS });

@@ -78,8 +78,15 @@ describe('timers in the engine', () => {
     await engine.request('POST', `${path}/variables`, repair);
     await engine.request('POST', `/admin/instances/${instanceId}/retry`, {});
     assert.deepEqual(await loggedWithin('P2D'), ['12-16T10:00']);
+
+    await engine.request('POST', `/admin/instances/${instanceId}/pause`, { reason: 'dispute' });
+    await engine.request('POST', `${path}/variables`, { variables: { nextFee: '2027-12-17T12:00:00Z' } });
+    assert.equal((await loggedWithin('P1D')).length, 0);
+    await engine.request('POST', `/admin/instances/${instanceId}/resume`, {});
+    await engine.advance('PT1H');
+    assert.deepEqual(logged, ['12-18T00:00']);
     await engine.client.send('/returns', { id: 1 });
-    assert.deepEqual(await loggedWithin('P3D'), []);
+    assert.deepEqual(await loggedWithin('PT47H'), []);
   });
 
   it('starts on open days, takes new holidays at a deployment, and has incidents after until', async () => {

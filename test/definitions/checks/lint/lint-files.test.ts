@@ -112,6 +112,8 @@ steps:
     'rules/open.dmn': tableFile(['> 1, < 5|"P5M"']).replaceAll('"d"', '"open"'),
     'flows/stale.yaml': `inputs: { m: number, sum: number }
 steps: [{ repeat: { at-most: 9 }, steps: [{ set: { sum: =sum + m } }, { wait: [{ channel: others, variable: m }, { timer: P1D }] }] }]`,
+    'flows/slower.yaml': `inputs: { pause: string }
+steps: [{ try: [{ call: work }], on-timeout: { every: =pause, continue: true, steps: [{ set: { pause: ="R/P1D" } }] } }]`,
     'flows/rounds.yaml': 'steps: [{ repeat: { at-most: 2 }, steps: [{ wait: fourth }] }]',
     'flows/swapped.yaml': `inputs: { by: string }
 steps: [{ choose: [{ when: =by = "a", steps: [{ call: work, id: b }] }, { when: =by = "b", steps: [{ call: work, id: a }] }] }]`,

@@ -375,6 +375,13 @@ const duplicates: readonly RefusalRow[] = [
 ];
 
 export const eventRefusals: readonly RefusalRow[] = [
+  {
+    title: 'a timer with a calendar that the package lacks',
+    text: processWith(`<intermediateCatchEvent id="n"><timerEventDefinition>
+      <extensionElements>▮<q:calendar name="office"/></extensionElements><timeDuration>P3D</timeDuration>
+      </timerEventDefinition></intermediateCatchEvent>`),
+    codes: ['SUTRA.BPMN.CALENDAR_UNKNOWN'],
+  },
   ...places,
   ...interrupting,
   ...combinations,

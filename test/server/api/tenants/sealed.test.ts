@@ -82,6 +82,7 @@ const BODIES = [
   [/interrupted-calls/, { action: 'let-go' }],
   [/\/resolve$/, { result: {} }],
   [/\/(block|reveal)$/, { reason: 'leak' }],
+  [/\/timers\/.*\/set$/, { at: '2099-01-01T00:00:00Z' }],
   [/\/priority$/, { priority: 9 }],
   [/^\/sutra.*\/variables$/, { variables: { a: 1 } }],
   [/\/move$/, { moves: [{ from: 'work-it', to: 'mail-it' }] }],
