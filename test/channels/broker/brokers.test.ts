@@ -239,7 +239,7 @@ for (const end of rabbitMq)
       assert.deepEqual(body, { orderId: 'A-1', reservationId: 'R-pen' });
     });
 
-    it('tries five times to give a message to a failed instance, and then keeps a dead letter', async () => {
+    it('queues a message for a failed instance, but tries a blocked one five times and then keeps a dead letter', async () => {
       const channels = { in: end.channel('five-in', 'inbound'), paid: end.channel('five-paid', 'inbound') };
       const alias = { order: '=payload.id' };
       const branches = [
@@ -249,10 +249,13 @@ for (const end of rabbitMq)
       await stage.engine.deploy(filesOf('five', channels, [{ start: 'in', alias }, { parallel: branches }]));
       await stage.until('five', 'up');
       await stage.send('five', { id: 'A' });
-      await eventually(
+      const { id } = await eventually(
         async () =>
           (await stage.rows("SELECT id FROM instance WHERE module = 'five' AND status = 'failed'"))[0],
       );
+      await stage.peer.publish('five-paid', { body: '{"id":"A"}' });
+      await eventually(async () => (await stage.rows(`SELECT id FROM buffered_message WHERE instance_id = '${id}'`))[0]);
+      assert.equal((await stage.engine.post(`/admin/instances/${id}/block`, { reason: 'a test' })).status, 200);
       const refusals = () => stage.metric('sutra_messages_total{outcome="refused"}');
       const known = await refusals();
       await stage.peer.publish('five-paid', { body: '{"id":"A"}' });

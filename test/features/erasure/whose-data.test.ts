@@ -9,8 +9,8 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { deployCalls, ok, report, rows, shop, start, storePerson } from './people.ts';
 
-const waitOn = (channel) =>
-  `{ wait: ${channel}, variable: message, alias: { number: { expression: =number, message: =message.number } } }`;
+const waitOn = (channel, more = '') =>
+  `{ wait: ${channel}, ${more}variable: message, alias: { number: { expression: =number, message: =message.number } } }`;
 const channel = (name, more) =>
   `  - { name: ${name}, transport: http, bind: POST /${name}, ack-mode: on-persist, ${more} }`;
 const BILLING = {
@@ -20,9 +20,10 @@ const BILLING = {
     channel('payments', 'buffer: PT1H'),
     channel('addresses', 'dead-letters: true'),
     channel('confirmations', 'dead-letters: true'),
+    channel('notes', ''),
   ].join('\n'),
   'flows/order.yaml': `variables: { customerId: { subject-key: true }, card: { sensitive: true } }
-steps: [${waitOn('confirmations')}, ${waitOn('addresses')}]`,
+steps: [${waitOn('confirmations')}, ${waitOn('addresses', 'queue: false, ')}, ${waitOn('notes')}]`,
   'flows/invoice.yaml': `steps: [${waitOn('payments')}]`,
 };
 const idsOf = (list) => list.map(({ id }) => id);
@@ -57,6 +58,16 @@ for (const target of testDatabases()) {
         const { messages, kept, warnings } = await post(`/admin/instances/${order}/erase`);
         assert.deepEqual([idsOf(messages), idsOf(kept), warnings], [[own], others, []]);
       });
+
+    it('goes with the instance that has queued it, and leaves no dead letter', async () => {
+      const order = await start(engine, 'order', { number: 'N-5000' });
+      await post('/confirmations', { number: 'N-5000' });
+      await post('/notes', { number: 'N-5000', text: 'of the person' });
+      await post(`/admin/instances/${order}/erase`);
+      await eventually(async () => (await rows(engine, 'SELECT FROM buffer_check')).length === 0);
+      const left = (table) => rows(engine, `SELECT id FROM ${table} WHERE channel = 'notes'`);
+      assert.deepEqual([await left('buffered_message'), await left('dead_letter')], [[], []]);
+    });
 
     it('stays if another instance has the same key', async () => {
       const first = await start(engine, 'order', { number: 'N-7000' });
