@@ -31,6 +31,12 @@ export function nextNodesOf(process: ProcessDefinition, node: FlowNode): readonl
   ]);
 }
 
+/** Whether the event is non-interrupting, so that it keeps waiting after it has occurred. */
+export function staysOpen(node: FlowNode): boolean {
+  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
+  return node.kind === 'startEvent' && !node.isInterrupting;
+}
+
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
 /** Returns the ids of the node and of all nodes from which a token can reach it, by default without a boundary event. */

@@ -136,7 +136,7 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
     return refusal('SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING', text);
   }
   // After a repair the instance may wait for this message, unless the message has only the key of a call that has ended.
-  if (isHalted(before) && !isSpentKey(step, stimulus)) return failedRefusal(before);
+  if (isHalted(before) && !isSpentKey(step, stimulus)) return haltedRefusal(before);
   const wait = findWait(step, stimulus);
   if (wait === undefined) return notWaitingRefusal(before, channel);
   const refused = admit(step, wait, stimulus.message);
@@ -159,7 +159,7 @@ function receivePublication(
     waits.set(step.scopeOf(wait).graph.process.id, wait);
   }
   if (waits.size === 0) return notWaitingRefusal(before, stimulus.channel);
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   for (const [processId, wait] of waits) {
     // Delivering the message to an earlier wait may have interrupted this wait.
     if (!step.waits.has(wait.id)) continue;
@@ -239,7 +239,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
     step.requireParts();
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no timer ${waitId}`);
   }
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   step.historyOf(step.scopeOf(wait), 'timerFired', wait.elementId, { purpose: wait.purpose });
   if (wait.purpose === 'event') timerOccurs(step, wait);
   else if (wait.purpose === 'loop') resumeLoop(step, tokenOf(step, wait), wait);
@@ -259,7 +259,7 @@ export function fireTimerEarly(step: Step, { waitId }: StimulusOf<'fireTimer'>):
 /** Judges a call whose last attempt has ended without a result. Its request sets a timer with the id of the call's wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: WaitOf<'call'>): AdvanceResult {
   const { before } = step;
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   const token = tokenOf(step, wait);
   attempt(step, token, () => {
     if (wait.isOverdue === true) timeOutCall(step, token, taskAt(token));
@@ -309,7 +309,7 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   const { before } = step;
   const wait = findCall(step, stimulus.key);
   if (wait === undefined) return callGone(step);
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   takeCallError(step, wait, stimulus);
   return run(step);
 }
@@ -379,7 +379,7 @@ function whileFailed(
   failure: StimulusOf<'callFailed'>,
   handledCode: string | null,
 ): AdvanceResult {
-  if (failure.isKept !== true && step.pause === undefined) return failedRefusal(step.before);
+  if (failure.isKept !== true && step.pause === undefined) return haltedRefusal(step.before);
   keepCallFailure(step, tokenOf(step, wait), wait, failure, handledCode);
   return step.finish();
 }
@@ -393,7 +393,7 @@ export function signalInstance(step: Step, { name, payload, secrets }: StimulusO
       `instance ${before.instanceId} does not wait for the signal ${name}`,
     );
   }
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   markSignalWaits(step, waits, payload, secrets);
   const isOrdinary = (wait: Wait): boolean => !step.scopeOf(wait).graph.rules.runsDepthFirst;
   const depthFirst = waits.filter((wait) => !isOrdinary(wait));
@@ -432,7 +432,7 @@ export function launchActivity(step: Step, stimulus: StimulusOf<'launchActivity'
     const text = `${open.scope.elementId} has no activity ${activityId} that can be launched`;
     return refusal('SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE', text);
   }
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   if (open.variant.isSequential && open.scope.tokens.size > 0) {
     return refusal('SUTRA.CORE.AD_HOC_BUSY', `${open.scope.elementId} runs one activity at a time`, true);
   }
@@ -446,7 +446,7 @@ export function completeAdHoc(step: Step, { tokenId }: StimulusOf<'completeAdHoc
   const { before } = step;
   const open = openAdHoc(step, tokenId);
   if (open === null) return adHocGone(before, tokenId);
-  if (isHalted(before)) return failedRefusal(before);
+  if (isHalted(before)) return haltedRefusal(before);
   if (open.scope.tokens.size > 0 && !open.variant.cancelsRemaining) {
     return refusal('SUTRA.CORE.AD_HOC_BUSY', `activities of ${open.scope.elementId} are still running`, true);
   }
@@ -518,7 +518,7 @@ export function calledInstanceGone(step: Step, callId: number): AdvanceResult {
 }
 
 /** Refuses a stimulus that a failed or paused instance may take later. */
-export function failedRefusal({ instanceId, failure, pause }: Snapshot): AdvanceResult {
+export function haltedRefusal({ instanceId, failure, pause }: Snapshot): AdvanceResult {
   if (pause !== undefined)
     return refusal(INSTANCE_PAUSED, `instance ${instanceId} is paused and must be resumed first`, true);
   const text = `instance ${instanceId} has failed${failure === null ? '' : ` with ${failure.code}`} and must be repaired first`;

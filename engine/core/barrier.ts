@@ -14,7 +14,7 @@ import {
   admissionOf,
   callGone,
   endedRefusal,
-  failedRefusal,
+  haltedRefusal,
   isEnded,
   refusal,
   run,
@@ -53,7 +53,7 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
   }
   if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return null;
   if (stimulus.heedsSuspension === true && step.pause?.isSuspension === true)
-    return failedRefusal(step.before);
+    return haltedRefusal(step.before);
   const wait = callToKeep(step, stimulus);
   if (wait === undefined) return null;
   const admission = stimulus.kind === 'message' ? admissionOf(step, wait, stimulus.message) : null;
@@ -103,7 +103,7 @@ export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed
 export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenewed'>): AdvanceResult {
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
-  if (step.before.status === 'failed' && wait.isSuspended !== true) return failedRefusal(step.before);
+  if (step.before.status === 'failed' && wait.isSuspended !== true) return haltedRefusal(step.before);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(token.elementId);
   const target = node.kind === 'serviceTask' && node.job === undefined ? callTarget(node) : null;

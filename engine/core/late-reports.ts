@@ -6,7 +6,7 @@ import type { Value } from '../../definitions/data/values/value.ts';
 import { takesMessageType } from '../../definitions/model/message-types.ts';
 import {
   endedRefusal,
-  failedRefusal,
+  haltedRefusal,
   isEnded,
   receiveMessage,
   refusal,
@@ -144,7 +144,7 @@ function resolveWaitingCall(
     } as const;
     return (standsStill ? meetBarrier(step, answer) : null) ?? receiveMessage(step, answer);
   }
-  if (standsStill) return failedRefusal(step.before);
+  if (standsStill) return haltedRefusal(step.before);
   const token = tokenOf(step, wait);
   attempt(step, token, () => failUnanswered(step, token, taskAt(token), wait, {}));
   return run(step);

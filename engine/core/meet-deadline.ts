@@ -4,7 +4,7 @@
  * D1 The outcomes that were kept for calls inside that activity came before the deadline, so they are applied first.
  * D2 The failure ends with its token. If no other is left, the whole instance runs again, as after a repair.
  */
-import { admit, failedRefusal, run, takeKeptOutcomes, takeMessage } from './apply-stimulus.ts';
+import { admit, haltedRefusal, run, takeKeptOutcomes, takeMessage } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { findWait } from './data/correlation.ts';
 import { timerOccurs } from './semantics/occurrences.ts';
@@ -33,7 +33,7 @@ export function meetDeadline(step: Step, stimulus: Stimulus): AdvanceResult | nu
   } else if (wait.kind === 'message' && stimulus.kind === 'message') {
     const refused = step.waits.has(wait.id)
       ? admit(step, wait, stimulus.message)
-      : failedRefusal(step.before);
+      : haltedRefusal(step.before);
     if (refused !== null) return refused;
     const processId = step.scopeOf(wait).graph.process.id;
     takeMessage(step, wait, stimulus);

@@ -1,7 +1,7 @@
 /** Applies people's commands to user tasks. The instance's row lock orders them, so only one of two claims wins. */
 import { exclusionOf, MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
-  failedRefusal,
+  haltedRefusal,
   historyOfVariables,
   refusal,
   run,
@@ -25,7 +25,7 @@ import type { UserTaskCommand } from './state/stimulus.ts';
 export function completeUserTask(step: Step, command: StimulusOf<'completeUserTask'>): AdvanceResult {
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
-  if (isHalted(step.before)) return failedRefusal(step.before);
+  if (isHalted(step.before)) return haltedRefusal(step.before);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
   const refused = completerRefusal(
@@ -147,7 +147,7 @@ function changeSettings(
   const refused = excludedRefusal(wait, command, [change.task.assignee]);
   if (refused !== null) return refused;
   if (isHalted(step.before) && listenersFor(token, wait, change).length > 0)
-    return failedRefusal(step.before);
+    return haltedRefusal(step.before);
   attempt(step, token, () => {
     changeTask(step, token, wait, change);
   });

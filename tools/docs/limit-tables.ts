@@ -135,6 +135,11 @@ export const LIMITS: Rows = [
     '429 `SUTRA.INBOUND.BUFFER_FULL`',
   ],
   [
+    'Messages in the mailbox of one instance (`sutra.buffer.max-per-instance`)',
+    setting('sutra.buffer.max-per-instance'),
+    '429 `SUTRA.INBOUND.BUFFER_FULL`',
+  ],
+  [
     'Time in the buffer (`sutra.buffer.max-duration`)',
     setting('sutra.buffer.max-duration'),
     'The deployment or the publication is refused.',

@@ -228,7 +228,7 @@ export const lintCodes = {
     'Read it before the wait, or do not make it transient.',
   ),
   'SUTRA.LINT.QUEUE_NOT_DECLARED': mistake(
-    'A wait in a loop is on a channel with a `buffer`, and does not say whether it takes the messages that came between two rounds.',
+    'An instance waits more than once on a channel with a `buffer`, and a wait does not say whether it takes the messages that came in between.',
     'Write `queue: true` for a stream, such as the items of a cart. Write `queue: false`, or remove the `buffer`, if a second click must not count for the next round.',
   ),
   'SUTRA.LINT.BUFFER_UNUSED': mistake(

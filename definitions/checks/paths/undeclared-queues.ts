@@ -8,7 +8,7 @@ export function checkUndeclaredQueues({ nodes }: ProcessDefinition): readonly Fi
   return [...nodes.values()].flatMap((node) =>
     messageTriggersOf(node).flatMap(({ source }) => {
       if (source.isQueueImplied !== true) return [];
-      const message = `${labelOf(node)} waits in a loop on channel ${quoteText(source.channel)}, whose buffer would give a message that is sent twice to the next round; write queue="true" to take every message in order, or queue="false" to take only those that come while it waits`;
+      const message = `${labelOf(node)} is in a loop or a series of waits on channel ${quoteText(source.channel)}, whose buffer would give a message that is sent twice to the next one; write queue="true" to take every message in order, or queue="false" to take only those that come while it waits`;
       return warning('SUTRA.LINT.QUEUE_NOT_DECLARED', source.place, message);
     }),
   );

@@ -9,7 +9,12 @@ import type { TimerDefinition } from './timer-definition.ts';
 /** Returns the expression that the timer follows, or null if its time is computed once. */
 export function followedBy({ kind, expression }: TimerDefinition, rules: Rules): CompiledExpression | null {
   if (rules.isOfOtherEngine || kind !== 'date' || expression === null) return null;
-  return expression.names.length === 0 ? null : expression;
+  return namesFollowedIn(expression).length === 0 ? null : expression;
+}
+
+/** Any later message or result may replace `payload`, and none of them is meant to move a timer. */
+export function namesFollowedIn(expression: CompiledExpression | null): readonly string[] {
+  return expression?.names.filter((name) => name !== 'payload') ?? [];
 }
 
 /** Maps each variable that a timer follows to the ids of the sub-processes around those timers. It is null if there is none. */
@@ -18,7 +23,7 @@ export function followedNamesOf(process: ProcessDefinition): ReadonlyMap<string,
   for (const node of process.nodes.values()) {
     for (const trigger of 'triggers' in node ? node.triggers : []) {
       const expression = trigger.kind === 'timer' ? followedBy(trigger.timer, process.rules) : null;
-      for (const name of expression?.names ?? []) {
+      for (const name of namesFollowedIn(expression)) {
         const ids = getOrAdd(found, name, () => new Set<string>());
         for (const id of enclosingIdsOf(process, node.id)) ids.add(id);
       }

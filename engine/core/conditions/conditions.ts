@@ -6,12 +6,12 @@
  */
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { ChangeFilter } from '../../../definitions/model/element-marks.ts';
+import { staysOpen } from '../../../definitions/model/paths.ts';
 import { holdsYet, siteOf } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { siteOfEvent } from '../semantics/event-waits.ts';
 import { conditionOccurs } from '../semantics/occurrences.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import { staysOpen } from '../state/graph.ts';
 import { isWithin, type LiveScope, type VariableChange } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';

@@ -1,3 +1,4 @@
+import { staysOpen } from '../../../definitions/model/paths.ts';
 /**
  * Decides whether a message that arrives is taken now, queued or refused. A message may be early, but never late.
  *
@@ -17,7 +18,6 @@ import {
 } from '../data/correlation.ts';
 import { admitMessage } from '../messages/admit-message.ts';
 import type { AdvanceResult } from '../state/effect.ts';
-import { staysOpen } from '../state/graph.ts';
 import type { AliasValue, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isOlder, type Address, type Envelope, type MessageQueue } from './mailbox.ts';

@@ -8,7 +8,8 @@ import {
   type FlowNode,
   type SourceDefinition,
 } from '../../../definitions/model/model.ts';
-import { staysOpen, type Graph } from '../state/graph.ts';
+import { staysOpen, linkTargetsOf } from '../../../definitions/model/paths.ts';
+import type { Graph } from '../state/graph.ts';
 
 /** One message trigger of a node. */
 export interface Receiver {
@@ -115,11 +116,6 @@ class ProcessReceivers {
       calls: nodes.filter((node) => node.kind === 'callActivity'),
     };
   }
-}
-
-function linkTargetsOf(node: FlowNode): readonly string[] {
-  if (node.kind !== 'intermediateThrowEvent') return [];
-  return node.results.flatMap((result) => (result.kind === 'link' ? result.targetId : []));
 }
 
 const known = new WeakMap<Graph, ProcessReceivers>();

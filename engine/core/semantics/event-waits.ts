@@ -8,6 +8,7 @@ import type {
   StartEvent,
   TimerDefinition,
 } from '../../../definitions/model/model.ts';
+import { staysOpen } from '../../../definitions/model/paths.ts';
 import { followedBy, mayReadClock } from '../../../definitions/model/time/following-timers.ts';
 import type { TimerTimes } from '../../../definitions/model/time/timer-times.ts';
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
@@ -18,7 +19,6 @@ import { timerTimes } from '../data/timer-value.ts';
 import { markOfName } from '../secrets/event-names.ts';
 import { isDeadlineTrigger } from '../state/deadlines.ts';
 import { unlessItFails } from '../state/element-failure.ts';
-import { staysOpen } from '../state/graph.ts';
 import { insideOf, isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { TimerMemory, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';

@@ -2,6 +2,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { isContext, type Value, type Context } from '../../../definitions/data/values/value.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
+import { staysOpen } from '../../../definitions/model/paths.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { holdPayload } from '../data/ordered-mappings.ts';
 import { assign, assignAll, define } from '../data/scope-variables.ts';
@@ -9,7 +10,6 @@ import { takeAnswer } from '../data/take-answer.ts';
 import { resultIn } from '../data/task-variables.ts';
 import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { withoutLocals } from '../local-variables.ts';
-import { staysOpen } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { requestsOf } from '../state/open-requests.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';

@@ -11,7 +11,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
-import { isReply, ReplyPairs, SPARE_REPLY } from '../../../definitions/model/paths.ts';
+import { isReply, ReplyPairs, SPARE_REPLY, staysOpen } from '../../../definitions/model/paths.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
@@ -19,7 +19,6 @@ import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { markReply } from '../secrets/requests.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import { staysOpen } from '../state/graph.ts';
 import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';

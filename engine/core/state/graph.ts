@@ -193,12 +193,6 @@ export function graphOf(process: ProcessDefinition): Graph {
   return getOrAdd(graphs, process, () => new Graph(process));
 }
 
-/** Whether the event is non-interrupting, so that it keeps waiting after it has occurred. */
-export function staysOpen(node: FlowNode): boolean {
-  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
-  return node.kind === 'startEvent' && !node.isInterrupting;
-}
-
 function orNone<Item>(items: readonly Item[]): readonly Item[] {
   return items.length === 0 ? NONE : items;
 }

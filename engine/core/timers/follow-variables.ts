@@ -1,3 +1,4 @@
+import { staysOpen } from '../../../definitions/model/paths.ts';
 /**
  * Moves the timers with a computed date when a variable that they read has changed (definitions/model/time/following-timers.ts).
  *
@@ -6,13 +7,16 @@
  * F3 A non-interrupting timer is due only for a value that is later than the one for which it last fired. Until then it is idle.
  * F4 A timer whose date cannot be computed is idle too, and keeps its instance failed. So it never fires at its old time.
  */
-import { followedBy, mayReadClock } from '../../../definitions/model/time/following-timers.ts';
+import {
+  followedBy,
+  mayReadClock,
+  namesFollowedIn,
+} from '../../../definitions/model/time/following-timers.ts';
 import type { TimerDefinition } from '../../../definitions/model/time/timer-definition.ts';
 import { scopeOfVariable } from '../data/scope-variables.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import { isHalted } from '../halt.ts';
 import { siteOfEvent } from '../semantics/event-waits.ts';
-import { staysOpen } from '../state/graph.ts';
 import { isWithin } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { countAgain } from './count-again.ts';
@@ -62,7 +66,7 @@ function reachesIntoParts(step: Step, { changes }: TimerInputs): boolean {
 
 function readsChange(step: Step, wait: TimerWait, timer: TimerDefinition, inputs: TimerInputs): boolean {
   const { scope } = siteOfEvent(step.holderOf(wait), wait.elementId);
-  const names = followedBy(timer, scope.graph.rules)?.names ?? [];
+  const names = namesFollowedIn(followedBy(timer, scope.graph.rules));
   return names.some((name) => inputs.hasChanged(scopeOfVariable(scope, name).id, name, wait.id));
 }
 

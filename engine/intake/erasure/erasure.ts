@@ -214,8 +214,9 @@ export class Erasure {
       ? await joinOpenErasure(this.#options.database, target, state)
       : await this.#commit(erasedIds, { instanceIds, messageCount: toErase.length }, async (transaction) => {
           await lockErasureRequest(transaction, target.requestHash);
-          if (instanceIds.length > 0) await eraseFound(transaction, instanceIds, target.foundIds);
+          // The searched rows go first, because that keeps the keys of the messages in the instances' mailboxes.
           for (const row of toErase) await deleteSearchedRow(transaction, row);
+          if (instanceIds.length > 0) await eraseFound(transaction, instanceIds, target.foundIds);
           return storeErasure(transaction, target, state, request.owner);
         });
     const kept = state.kept(scope).filter(({ id }) => !instanceIds.includes(id));

@@ -237,6 +237,7 @@ export const tables = {
       owner: 'tenant',
       columns: { headers: 'text', body: 'bytea', content_digest: 'text' },
     },
+    owned: { column: 'instance_id', isDispensable: true },
     searched: { kind: 'buffered-message', isInput: true, erasable: 'true' },
     scope: 'channel',
     hasAuditedIds: true,

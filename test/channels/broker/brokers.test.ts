@@ -254,8 +254,13 @@ for (const end of rabbitMq)
           (await stage.rows("SELECT id FROM instance WHERE module = 'five' AND status = 'failed'"))[0],
       );
       await stage.peer.publish('five-paid', { body: '{"id":"A"}' });
-      await eventually(async () => (await stage.rows(`SELECT id FROM buffered_message WHERE instance_id = '${id}'`))[0]);
-      assert.equal((await stage.engine.post(`/admin/instances/${id}/block`, { reason: 'a test' })).status, 200);
+      await eventually(
+        async () => (await stage.rows(`SELECT id FROM buffered_message WHERE instance_id = '${id}'`))[0],
+      );
+      assert.equal(
+        (await stage.engine.post(`/admin/instances/${id}/block`, { reason: 'a test' })).status,
+        200,
+      );
       const refusals = () => stage.metric('sutra_messages_total{outcome="refused"}');
       const known = await refusals();
       await stage.peer.publish('five-paid', { body: '{"id":"A"}' });

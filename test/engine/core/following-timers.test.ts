@@ -227,3 +227,9 @@ test('a continuing timer is due at its value whenever that is later than the las
   });
   fc.assert(property, { seed: 1, numRuns: 200 });
 });
+
+test('a new payload moves no timer, because any message replaces it', () => {
+  const instance = instanceOf(WAITS.replace('=until', '=payload.until'));
+  instance.start({ variables: { payload: { until: day(1) } } }).set({ payload: { other: 1 } });
+  assert.deepEqual([dueDays(instance), instance.status], [[1], 'running']);
+});

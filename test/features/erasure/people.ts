@@ -62,7 +62,7 @@ steps:
       - [{ user-task: check, assignee: =customerId }]
       - - { wait: first, variable: message, ${REF} }
         - { wait: early, variable: message, ${REF} }
-        - { wait: strict, variable: message, ${REF} }`,
+        - { wait: strict, queue: false, variable: message, ${REF} }`,
   'flows/fail.yaml': `${SUBJECT}
 steps:
   - parallel:

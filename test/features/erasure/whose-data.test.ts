@@ -64,8 +64,8 @@ for (const target of testDatabases()) {
       await post('/confirmations', { number: 'N-5000' });
       await post('/notes', { number: 'N-5000', text: 'of the person' });
       await post(`/admin/instances/${order}/erase`);
-      await eventually(async () => (await rows(engine, 'SELECT FROM buffer_check')).length === 0);
-      const left = (table) => rows(engine, `SELECT id FROM ${table} WHERE channel = 'notes'`);
+      await eventually(async () => (await rows(engine, 'buffer_check')).length === 0);
+      const left = (table) => rows(engine, `${table} WHERE channel = 'notes'`);
       assert.deepEqual([await left('buffered_message'), await left('dead_letter')], [[], []]);
     });
 

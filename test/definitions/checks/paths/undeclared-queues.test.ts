@@ -48,6 +48,7 @@ const queuesOf = (texts: object) =>
 
 const REFUSED = {
   'a repeat': flow(looped(wait())),
+  'a series of two': flow(`${wait()}, { call: pay, input: none }, { wait: more, ${KEY}, queue: true }`),
   'a for-each': flow(`{ for-each: n, in: '=[1, 2]', one-by-one: true, steps: [${wait()}] }`),
   'a list of waits': flow(looped(`{ wait: [{ channel: more, id: asked, ${KEY} }, { timer: P1D }] }`)),
   'a handler that interrupts': flow(looped(handled(`on-message: { channel: more, id: asked, ${KEY} }`))),

@@ -35,7 +35,7 @@ steps:
       - [{ call: risky }]`,
   'flows/receive.yaml': `steps:
   - { wait: early, variable: first, alias: { ref: { expression: =ref, message: =first.ref } } }
-  - { wait: strict, queue: false, variable: second, alias: { ref: { expression: =ref, message: =second.ref } } }`,
+  - { wait: strict, variable: second, alias: { ref: { expression: =ref, message: =second.ref } } }`,
 });
 
 export class Canary {
