@@ -37,6 +37,10 @@ export function staysOpen(node: FlowNode): boolean {
   return node.kind === 'startEvent' && !node.isInterrupting;
 }
 
+export function isExclusive(node: FlowNode): boolean {
+  return node.kind === 'subProcess' && node.variant.kind === 'event' && node.variant.isExclusive === true;
+}
+
 const predecessors = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
 
 /** Returns the ids of the node and of all nodes from which a token can reach it, by default without a boundary event. */

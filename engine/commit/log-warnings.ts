@@ -19,6 +19,7 @@ const IN_ANSWER: ReadonlySet<string> = new Set([
   'migrationWarning',
   'commandWarning',
   'migrationNote',
+  'messageDropped',
 ]);
 
 const LOOP_TOO_WIDE =

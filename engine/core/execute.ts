@@ -41,6 +41,7 @@ import {
   beforeWork,
   leaveAsPlanned,
 } from './depth-first/phases.ts';
+import { releaseEmptied } from './mailbox/block-ends.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { reportStuckJoins } from './semantics/dead-joins.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
@@ -104,7 +105,8 @@ export function runToQuiescence(step: Step, isFresh = false): void {
   } while (
     settleTransaction(step) ||
     (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step))) ||
-    followSettledCalls(step)
+    followSettledCalls(step) ||
+    releaseEmptied(step)
   );
   failOversizedAgenda(step);
   mergeStuckParts(step);

@@ -1,3 +1,11 @@
+/**
+ * Stores permanently refused messages as dead letters, and replays them at an operator's request.
+ *
+ * K1 A message is stored after its refusal. The sender gets the refusal either way, and sends again if it gets no answer.
+ * K2 The commit of the replayed turn deletes the letter. Of two concurrent replays, one gets `NOT_FOUND`.
+ * K3 A permanent refusal of a replay is recorded in the letter. A temporary refusal changes nothing.
+ * K4 A letter outlives its key, so one whose key was taken is never replayed. A possible repeat is stored only if its sender gets no answer.
+ */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
@@ -8,16 +16,6 @@ import { withheldText } from '../core/secrets/masking.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
-import { startTimeKey } from '../store/triggers/start-timers.ts';
-import { isOtherContent, mayBeRepeat } from '../turns/content-digest.ts';
-/**
- * Stores permanently refused messages as dead letters, and replays them at an operator's request.
- *
- * K1 A message is stored after its refusal. The sender gets the refusal either way, and sends again if it gets no answer.
- * K2 The commit of the replayed turn deletes the letter. Of two concurrent replays, one gets `NOT_FOUND`.
- * K3 A permanent refusal of a replay is recorded in the letter. A temporary refusal changes nothing.
- * K4 A letter outlives its key, so one whose key was taken is never replayed. A possible repeat is stored only if its sender gets no answer.
- */
 import { errorLabel } from '../scheduler/refusal.ts';
 import { refusalKind } from '../scheduler/refusal.ts';
 import { deleteWaiting, lockWaiting } from '../store/buffer/waiting.ts';
@@ -33,7 +31,9 @@ import {
 import type { Database } from '../store/driver/database.ts';
 import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
 import { deleteSent, lockSent, type SentRow } from '../store/send-queue.ts';
+import { startTimeKey } from '../store/triggers/start-timers.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
+import { isOtherContent, mayBeRepeat } from '../turns/content-digest.ts';
 import {
   isPermanentMessageRefusal,
   keyOfRefused,

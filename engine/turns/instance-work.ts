@@ -40,9 +40,10 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'cancelled',
   'cancelling',
   'undoLeft',
+  'messageDropped',
 ]);
 
-const INTERRUPTED: StoredReply = { contentType: '', headers: {}, bodyBase64: '', isInterrupted: true };
+const NO_REPLY: StoredReply = { contentType: '', headers: {}, bodyBase64: '' };
 
 export interface JournalEntry {
   readonly event: string;
@@ -268,7 +269,7 @@ export class InstanceWork {
         // The batch's `RecordView` and `Publication` handle the first two, and the snapshot already has the status.
         return;
       case 'reply':
-      case 'requestsInterrupted':
+      case 'runEnded':
         this.#reply(effect);
         return;
       case 'history':
@@ -335,11 +336,12 @@ export class InstanceWork {
     else this.sends[index] = { ...send, deploymentId, processId, elementId, terminalWait };
   }
 
-  #reply(effect: Extract<Effect, { kind: 'reply' | 'requestsInterrupted' }>): void {
+  #reply(effect: Extract<Effect, { kind: 'reply' | 'runEnded' }>): void {
     const { requestIds = [START_REQUEST] } = effect;
     const openIds = requestIds.filter((id) => this.replies?.has(id) !== true);
     if (openIds.length === 0) return;
-    const reply = effect.kind === 'reply' ? storedReplyOf(effect) : INTERRUPTED;
+    const reply =
+      effect.kind === 'reply' ? storedReplyOf(effect) : { ...NO_REPLY, runOutcome: effect.outcome };
     for (const id of openIds) (this.replies ??= new Map()).set(id, reply);
   }
 }

@@ -64,6 +64,8 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
     if (effect.event === 'cancelled' || effect.event === 'cancelling' || effect.event === 'undoLeft')
       return cancellationWarnings(effect.event, effect.detail);
+    if (effect.event === 'messageDropped')
+      return `the queued messages on channel ${String(effect.detail['channel'])} (${String(effect.detail['count'])}) can no longer be taken, and become dead letters`;
     if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =
@@ -122,6 +124,9 @@ const SHOWN_EFFECTS: ReadonlySet<Effect['kind']> = new Set([
   'recordWritten',
   'callWithdrawn',
   'timerCleared',
+  'messageDue',
+  'queueDropped',
+  'runEnded',
   'statusChanged',
   'history',
 ] as const);
@@ -129,6 +134,7 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'status',
   'failure',
   'pause',
+  'mailbox',
   'tokens',
   'waits',
   'scopes',

@@ -103,7 +103,7 @@ describe('settings from their sources', () => {
       },
       history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
       deadLetter: { maxCount: 10_000 },
-      buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000 },
+      buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000, maxPerInstance: 100_000 },
       intake: { maxInFlight: 10_000, maxWaitMs: 2_000 },
       feel: {
         turnUnits: 12_000_000,

@@ -1596,7 +1596,7 @@ export type Wait = {
   elementId: string;
   partId: number | null;
   kind: "hold";
-  before: "request" | "end";
+  before: "request" | "end" | "block-end";
   callNumbers: ReadonlyArray<number>;
 };
 

@@ -1,13 +1,13 @@
-import type { Finding } from '../../../base/engine-error.ts';
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { nearestName } from '../../../base/nearest-name.ts';
-import { quoteText } from '../../../base/quote-text.ts';
-import { asAdvice } from '../../advice.ts';
 /**
  * Compares the codes of the errors that can be thrown with those that handlers name.
  *
  * A worker may throw any code unless its channel declares `errors`. So may a process of another package.
  */
+import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { nearestName } from '../../../base/nearest-name.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { asAdvice } from '../../advice.ts';
 import { hasOwnUndoSteps } from '../../model/calls/undoable-calls.ts';
 import { askedAt } from '../../model/channel-uses.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';

@@ -226,7 +226,7 @@ class ApplyPass implements TurnSteps {
     for (const target of turn.targets) {
       const answer = target.kind === 'alias' ? this.#toAlias(target, turn) : this.#toOne(target, turn);
       if (answer.kind !== 'refused') return answer;
-      refusal ??= answer.error;
+      if (refusal === null || isLate(answer.error)) refusal = answer.error;
       if (answer.error.code !== 'SUTRA.INBOUND.NOT_CORRELATED') return answer;
     }
     return { kind: 'refused', error: refusal ?? notCorrelated() };

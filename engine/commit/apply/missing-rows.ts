@@ -1,5 +1,5 @@
-import type { ChannelName } from '../../ports/transport.ts';
 /** The rows that a batch turned out to need while it was applied. The caller reads them and applies the batch again. */
+import type { ChannelName } from '../../ports/transport.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 import type { BufferPlan } from '../../turns/turn.ts';

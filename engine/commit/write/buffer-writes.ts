@@ -1,4 +1,3 @@
-import { isHalted } from '../../core/halt.ts';
 /**
  * Writes a batch's changes to the message buffer, and the checks that get buffered messages delivered.
  *
@@ -6,6 +5,7 @@ import { isHalted } from '../../core/halt.ts';
  * such waits of an instance that is repaired or migrated, and for the keys of an instance that ends, because a
  * buffered message may start the next one. A mailbox asks for its own checks.
  */
+import { isHalted } from '../../core/halt.ts';
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { Wait } from '../../core/state/snapshot.ts';
 import { bufferingChannel, type Buffering, type TenantBuffering } from '../../deployments/buffering.ts';

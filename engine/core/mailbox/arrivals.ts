@@ -1,12 +1,12 @@
-import { staysOpen } from '../../../definitions/model/paths.ts';
 /**
  * Decides whether a message that arrives is taken now, queued or refused. A message may be early, but never late.
  *
- * - Each open wait has room for one message that it cannot take yet.
+ * - Each open wait has room for one message that it cannot take yet. If an older event ends that wait, no later one gets it.
  * - A wait that is still to come has room for one, unless the instance has already waited for that channel and key.
  * - A stream has room for any number: a non-interrupting event, a wait with `queue: true`, or a start that correlates.
  */
-import { admissionOf, refusal, type StimulusOf, notWaitingRefusal } from '../apply-stimulus.ts';
+import { staysOpen } from '../../../definitions/model/paths.ts';
+import { admissionOf, refusal, notWaitingRefusal, type StimulusOf } from '../apply-stimulus.ts';
 import { BLOCKED } from '../barrier.ts';
 import {
   addressOf,
@@ -20,7 +20,7 @@ import { admitMessage } from '../messages/admit-message.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { AliasValue, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { isOlder, type Address, type Envelope, type MessageQueue } from './mailbox.ts';
+import { isOlder, type Acceptance, type Address, type Envelope, type MessageQueue } from './mailbox.ts';
 import { isOrdered, Order } from './order.ts';
 import { receiversOf, type Receiver } from './process-receivers.ts';
 import { allReceivers, fits, receiversAhead } from './receivers.ts';
@@ -43,19 +43,22 @@ export function meetArrival(step: Step, stimulus: Arrival): AdvanceResult | null
   if (address === null || !receivers.some((receiver) => fits(receiver, address))) return null;
   const queue = step.queues.find((each) => isSameAddress(each, address));
   const waits = matchingWaits(step, address).filter((each) => each.kind === 'message');
+  // A local message has the key of its send, and its own keys say that it is for another instance.
+  if (waits.length === 0 && address.aliases.length === 0 && stimulus.aliases.length > 0) return null;
   const open = waits.filter((each) => isOpenFor(step, each, envelope));
   const ahead = receiversAhead(step).filter((receiver) => fits(receiver, address));
-  if ((queue?.count ?? 0) >= roomFor(step, address, open, ahead, envelope)) {
+  const room = roomFor(step, address, open, ahead, envelope);
+  if ((queue?.count ?? 0) >= room) {
     // A message that may start an instance waits in the buffer for the next one.
     const isForNext = envelope.mayStart === true && ahead.length === 0;
-    return isForNext
-      ? notWaitingRefusal(step.before, address.channel)
-      : late(step, address, queue !== undefined);
+    return isForNext ? notWaitingRefusal(step.before, address.channel) : late(step, address, queue, ahead);
   }
-  return (
-    invalidRefusal(step, stimulus, open[0], ahead) ??
-    enqueue(step, address, queue, envelope, open.length === 0)
-  );
+  const invalid = invalidRefusal(step, stimulus, open[0], ahead);
+  if (invalid !== null) return invalid;
+  const { id, atMs = step.context.nowMs } = envelope;
+  const isForOpenWaits = open.length > 0 && room < Infinity;
+  const joined = queue ?? emptyQueue(step, address, { ...envelope, atMs }, isForOpenWaits);
+  return enqueue(step, joined, { id, atMs }, open.length === 0);
 }
 
 /** A buffered message is early for every wait, however late it is offered. So the second round of a loop cannot take it. */
@@ -144,39 +147,45 @@ function invalidRefusal(
   return admissions.find((admission) => admission.kind === 'refused') ?? null;
 }
 
-function enqueue(
+function emptyQueue(
   step: Step,
   address: Address,
-  queue: MessageQueue | undefined,
-  { id, atMs = step.context.nowMs, mayStart }: Envelope,
-  isEarly: boolean,
-): AdvanceResult {
-  const longer: MessageQueue =
-    queue === undefined
-      ? {
-          id: step.allocate(),
-          ...address,
-          first: 1,
-          count: 1,
-          head: { id, atMs },
-          ...(mayStart && { mayStart }),
-        }
-      : { ...queue, count: queue.count + 1 };
-  step.queues = [...step.queues.filter((other) => other !== queue), longer];
-  step.history('messageQueued', null, { channel: address.channel, messageId: id });
-  const number = longer.first + longer.count - 1;
-  step.effects.push({ kind: 'messageQueued', queueId: longer.id, number, atMs, isEarly });
+  { id, atMs, mayStart }: Envelope & Acceptance,
+  isForOpenWaits: boolean,
+): MessageQueue {
+  const queueId = step.allocate();
+  return {
+    id: queueId,
+    ...address,
+    first: 1,
+    count: 0,
+    head: { id, atMs },
+    ...(mayStart && { mayStart }),
+    ...(isForOpenWaits && { waitIdsBelow: queueId }),
+  };
+}
+
+function enqueue(step: Step, queue: MessageQueue, { id, atMs }: Acceptance, isEarly: boolean): AdvanceResult {
+  const { id: queueId, channel, first, count } = queue;
+  step.queues = [...step.queues.filter((other) => other !== queue), { ...queue, count: count + 1 }];
+  step.history('messageQueued', null, { channel, messageId: id });
+  step.effects.push({ kind: 'messageQueued', queueId, number: first + count, atMs, isEarly });
   return step.finish();
 }
 
-function late({ before }: Step, { channel }: Address, isSecond: boolean): AdvanceResult {
-  const cause = isSecond
-    ? 'already has a message with this key queued'
-    : 'does not wait for this message now, and takes none ahead of its wait';
+function late(
+  { before }: Step,
+  { channel }: Address,
+  queue: MessageQueue | undefined,
+  ahead: readonly Receiver[],
+): AdvanceResult {
+  const state =
+    queue === undefined ? 'does not wait for this message now' : 'has queued a message with this key already';
+  const outlook = ahead.length === 0 ? 'has no later wait' : 'its next wait lacks queue: true';
   return {
     kind: 'refused',
     code: 'SUTRA.INBOUND.NOT_CORRELATED',
-    message: `instance ${before.instanceId} ${cause} on channel ${channel}; a wait that takes a stream of messages needs queue: true`,
+    message: `instance ${before.instanceId} ${state}, and ${outlook} (channel ${channel})`,
     isRetryable: false,
     attributes: { reason: 'late' },
   };

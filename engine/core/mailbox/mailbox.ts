@@ -32,6 +32,8 @@ export interface MessageQueue extends Address {
   readonly head: Acceptance;
   /** The messages may start an instance, so those that this one cannot take go back to the buffer. */
   readonly mayStart?: true;
+  /** The messages are for the waits that were open when they came, whose ids are below this one. A later round gets none. */
+  readonly waitIdsBelow?: number;
   /** The first message has been asked for. */
   readonly isDue?: true;
 }

@@ -1,6 +1,7 @@
 /** Lets queued messages and due timers pass one at a time, the oldest first (order.ts). */
-import { refusal, type StimulusOf } from '../apply-stimulus.ts';
+import { refusal, type StimulusOf, run } from '../apply-stimulus.ts';
 import { findWait } from '../data/correlation.ts';
+import { isHalted } from '../halt.ts';
 import { lateCallOf } from '../late-reports.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { Failure, WaitOf } from '../state/snapshot.ts';
@@ -70,7 +71,8 @@ function correctHead(step: Step, stimulus: StimulusOf<'queueHead'>): AdvanceResu
     step.history('messageDropped', null, { channel: queue.channel, count: 1 });
     removeHead(step, queue, null);
   } else replaceQueue(step, queue, { ...notDue(queue), head });
-  return step.finish();
+  // The end of a block may have waited for the message.
+  return isHalted(step.before) ? step.finish() : run(step);
 }
 
 function queueWithHead({ queues }: Step, { queueId, number }: QueuePlace): MessageQueue | undefined {
@@ -115,7 +117,7 @@ export function askForNext(step: Step, failure: Failure | null): Mailbox | undef
   const isAwaited = (queue: MessageQueue): boolean => order.waitFor(queue) !== undefined;
   if (step.before.mailbox?.isPressing === true || step.holdsTimer || step.queues.some(isAwaited))
     step.requireParts();
-  dropUnreachable(step, isAwaited);
+  dropUnreachable(step);
   const next = nextEvent(order);
   if (next !== undefined && 'dueAtMs' in next) release(step, next);
   const queues = step.queues.map((queue) => (queue === next ? askFor(step, queue) : notDue(queue)));
@@ -124,17 +126,25 @@ export function askForNext(step: Step, failure: Failure | null): Mailbox | undef
   return queues.length === 0 ? undefined : { queues };
 }
 
-function dropUnreachable(step: Step, isAwaited: (queue: MessageQueue) => boolean): void {
+/** Lists the queues whose messages no wait can take any more. */
+export function unreachableQueues(step: Step): readonly MessageQueue[] {
+  if (step.endedAs !== null || step.queues.length === 0) return step.queues;
+  const order = new Order(step, null);
   let ahead: readonly Receiver[] | null = null;
-  const isReachable = (queue: MessageQueue): boolean =>
-    isAwaited(queue) || (ahead ??= receiversAhead(step)).some((receiver) => fits(receiver, queue));
-  const kept = step.endedAs === null ? step.queues.filter(isReachable) : [];
-  for (const { id: queueId, channel, count, mayStart = false } of step.queues) {
-    if (kept.some(({ id }) => id === queueId)) continue;
+  return step.queues.filter((queue) => {
+    if (order.waitFor(queue) !== undefined) return false;
+    ahead ??= receiversAhead(step);
+    return queue.waitIdsBelow !== undefined || !ahead.some((receiver) => fits(receiver, queue));
+  });
+}
+
+function dropUnreachable(step: Step): void {
+  const dropped = unreachableQueues(step);
+  for (const { id: queueId, channel, count, mayStart = false } of dropped) {
     if (!mayStart) step.history('messageDropped', null, { channel, count });
     step.effects.push({ kind: 'queueDropped', queueId, mayStart });
   }
-  step.queues = kept;
+  step.queues = step.queues.filter((queue) => !dropped.includes(queue));
 }
 
 function askFor(step: Step, queue: MessageQueue): MessageQueue {

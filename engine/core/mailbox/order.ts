@@ -12,7 +12,7 @@ import { deadlinesOf } from '../state/deadlines.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { isOlder, type Address, type MessageQueue } from './mailbox.ts';
+import { isOlder, type MessageQueue } from './mailbox.ts';
 
 export class Order {
   readonly #step: Step;
@@ -23,7 +23,8 @@ export class Order {
 
   constructor(step: Step, failure: Failure | null) {
     this.#step = step;
-    for (const scope of step.scopes.values())
+    // No handler of a failed instance finishes by itself, so none holds up a deadline.
+    for (const scope of failure === null ? step.scopes.values() : [])
       if (scope.parent !== null && isExclusiveRun(scope)) this.#runs.set(scope.parent, scope);
     if (step.pause !== undefined) this.#running = new Set();
     else this.#running = failure === null ? null : (deadlinesOf(step, failure) ?? new Set());
@@ -48,8 +49,11 @@ export class Order {
   }
 
   /** Returns the open wait that the messages would go to, whether or not it can take them now. */
-  waitFor(address: Address): WaitOf<'message'> | undefined {
-    const waits = matchingWaits(this.#step, address).filter((each) => each.kind === 'message');
+  waitFor(queue: MessageQueue): WaitOf<'message'> | undefined {
+    const { waitIdsBelow = Infinity } = queue;
+    const waits = matchingWaits(this.#step, queue)
+      .filter((each) => each.kind === 'message')
+      .filter(({ id }) => id < waitIdsBelow);
     const wait = firstOf(this.#step, waits);
     return wait !== undefined && isOrdered(this.#step, wait) ? wait : undefined;
   }

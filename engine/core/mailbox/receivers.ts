@@ -34,7 +34,7 @@ function regionAhead({ scope, elementId, state, phase, loop, waits }: LiveToken)
   const mayEnter =
     (state === 'failed' && phase === 'entering') ||
     (loop !== null && (loop.total === null || loop.started < loop.total || loop.isParted)) ||
-    waits.some(({ kind }) => kind === 'hold' || kind === 'ad-hoc');
+    waits.some((wait) => wait.kind === 'ad-hoc' || (wait.kind === 'hold' && wait.before === 'request'));
   return mayEnter ? receiversOf(scope.graph).from(elementId) : receiversOf(scope.graph).after(elementId);
 }
 

@@ -1,6 +1,7 @@
 /** Warns of the open waits that a message has reached so far and may now miss, and of tasks outside their concurrency limit. */
 import { takesMessageType } from '../../../definitions/model/message-types.ts';
 import type { MessageWait } from '../data/correlation.ts';
+import { unreachableQueues } from '../mailbox/next-event.ts';
 import { channelsAt } from '../semantics/send.ts';
 import type { Step } from '../state/step.ts';
 import { formOf, messageFormsOf, receiverOf, takesMessages, type Receiver } from './key-places.ts';
@@ -21,6 +22,17 @@ export function changedWaits(step: Step, next: Step): readonly MigrationWarning[
     const { elementId } = wait ?? old;
     return facts.map((fact) => keyWarning(next.scopeOf(old).graph, elementId, `${elementId} ${fact}`));
   });
+}
+
+export function lostQueues(next: Step): readonly MigrationWarning[] {
+  const { graph } = next.root;
+  return unreachableQueues(next).map(({ channel }) =>
+    keyWarning(
+      graph,
+      graph.process.id,
+      `no wait of the new version would take the queued messages on channel ${channel}`,
+    ),
+  );
 }
 
 function* missedMessages(step: Step, old: MessageWait, next: Step, wait: MessageWait): Iterable<string> {

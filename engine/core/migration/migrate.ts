@@ -33,7 +33,7 @@ import type { Wait, WaitOf } from '../state/snapshot.ts';
 import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { applyNewCalendars } from '../timers/count-again.ts';
-import { changedWaits } from './changed-waits.ts';
+import { changedWaits, lostQueues } from './changed-waits.ts';
 import { checkCompensations } from './compensations.ts';
 import { withFlowNames } from './element-map.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
@@ -111,7 +111,7 @@ export function migrate(
     'SUTRA.CHANGE.UNDO_LOST': lostUndo,
     'SUTRA.CHANGE.DATA_UNFIT': unfitData,
     'SUTRA.CHANGE.KEY_CHANGED': distinct([...ofKeys, ...skippedKeys(next, processes)]),
-    'SUTRA.CHANGE.WAIT_CHANGED': distinct(changedWaits(step, next)),
+    'SUTRA.CHANGE.WAIT_CHANGED': distinct([...changedWaits(step, next), ...lostQueues(next)]),
   };
   for (const code of MIGRATION_CODES) if (!accepted.includes(code)) reasons.addWarnings(code, harms[code]);
   emitWarnings(next, [...Object.values(harms).flat(), ...outdated]);

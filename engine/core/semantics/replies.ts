@@ -7,17 +7,25 @@
  *    That reply may follow later messages, if each of them has a reply of its own before it.
  * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
  * R4 A handler that is interrupted from outside has not done its work, so its sender gets neither a reply nor the instance's end.
+ *    The sender of an exclusive handler's message gets no reply but that of its own run.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
-import { isReply, ReplyPairs, SPARE_REPLY, staysOpen } from '../../../definitions/model/paths.ts';
+import {
+  isReply,
+  ReplyPairs,
+  SPARE_REPLY,
+  staysOpen,
+  isExclusive,
+} from '../../../definitions/model/paths.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { markReply } from '../secrets/requests.ts';
+import type { RunOutcome } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, START_REQUEST, unite } from '../state/open-requests.ts';
@@ -51,9 +59,7 @@ export function isHandlerRun({ kind, parent, graph, elementId }: LiveScope): boo
 }
 
 export function isExclusiveRun({ kind, graph, elementId }: LiveScope): boolean {
-  if (kind !== undefined) return false;
-  const node = graph.node(elementId);
-  return node.kind === 'subProcess' && node.variant.kind === 'event' && node.variant.isExclusive === true;
+  return kind === undefined && isExclusive(graph.node(elementId));
 }
 
 /** Tells the sender of a handler's message that something else has interrupted the handler (R4). Call it before its tokens go. */
@@ -62,6 +68,16 @@ export function interruptRequests(step: Step, run: LiveScope): void {
   const cause = step.compensations.cause ?? step.running;
   if (owner === null || !isHandlerRun(run)) return;
   if (cause !== null && cause !== 'operator' && isInside(cause, owner)) return;
+  answerWithoutReply(step, owner, 'interrupted');
+}
+
+/** Answers the sender of an exclusive handler's message, if the run has finished without a reply (R4). */
+export function finishRequests(step: Step, run: LiveScope): void {
+  if (run.owner !== null && isExclusiveRun(run)) answerWithoutReply(step, run.owner, 'finished');
+}
+
+/** A run may have inherited requests from the paths beside it, and leaves those to them. */
+function answerWithoutReply(step: Step, owner: LiveToken, outcome: RunOutcome): void {
   const tokens = [...step.tokens.values()];
   const inside = tokens.filter((token) => isInside(token, owner));
   const ofOthers = new Set(tokens.filter((token) => !isInside(token, owner)).flatMap(requestsOf));
@@ -70,7 +86,7 @@ export function interruptRequests(step: Step, run: LiveScope): void {
   );
   if (requestIds.length === 0) return;
   for (const token of inside) forgetRequests(token, requestIds);
-  step.effects.push({ kind: 'requestsInterrupted', requestIds });
+  step.effects.push({ kind: 'runEnded', requestIds, outcome });
 }
 
 /** @throws ElementFailure if the body does not satisfy the reply's schema */

@@ -12,10 +12,12 @@ import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
 import { pathsOfSplit } from '../keys/places.ts';
+import { holdForQueued } from '../mailbox/block-ends.ts';
 import { hasReturned, isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
 import { removeTokensOf, tokensOfFlow } from './interrupt.ts';
+import { finishRequests } from './replies.ts';
 
 /** Moves the token over the first flow, and creates a token for each other flow. With no flow the token ends. BPMN 2.0.2 §13.3.1. */
 export function takeFlows(step: Step, token: LiveToken, flows: readonly SequenceFlow[]): void {
@@ -62,6 +64,7 @@ function branchOff(
  */
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
+  if (holdForQueued(step, token)) return;
   step.removeToken(token);
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
   if (scope.tokens.size === 0 || (step.interruptedCalls !== null && tokensOfFlow(scope).length === 0))
@@ -145,6 +148,7 @@ export function closeScope(step: Step, scope: LiveScope, outcome: 'completed' | 
     // The caller of a flow that returns early may already be on its way.
     if (owner.state === 'waiting' || !isFlowWithInputs(scope)) step.complete(owner);
   } else {
+    if (step.tracksRequests) finishRequests(step, scope);
     step.records?.end(scope, true);
     keepInside(step, scope, outcome);
     // An event sub-process has no frame, so its token takes the variables along for the output mappings.

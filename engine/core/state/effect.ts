@@ -105,11 +105,13 @@ export type Effect =
   | AliasEffect
   | MailboxEffect
   | ReplyEffect
-  /** These senders get no reply, because their handler was interrupted. */
-  | { readonly kind: 'requestsInterrupted'; readonly requestIds: readonly string[] }
+  /** These senders get no reply, because the run of their handler has ended without one. */
+  | { readonly kind: 'runEnded'; readonly requestIds: readonly string[]; readonly outcome: RunOutcome }
   | HistoryEffect
   /** The instance's status changed. `failure` is set when it became `failed`. */
   | { readonly kind: 'statusChanged'; readonly status: InstanceStatus; readonly failure: Failure | null };
+
+export type RunOutcome = 'finished' | 'interrupted';
 
 /** Describes an interrupted undo step. The lists have the id of each step once for every time that it had yet to run. */
 export interface UndoIncident {

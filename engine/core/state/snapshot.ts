@@ -422,7 +422,13 @@ export type Wait =
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' })
   /** The token waits until the interrupted calls around it are settled (calls/holds.ts). With `retry`, that attempt is due. */
-  | (WaitBase & { readonly kind: 'hold'; readonly before: 'request' | 'end'; readonly retry?: CallAttempt });
+  | (WaitBase & {
+      readonly kind: 'hold';
+      readonly before: 'request' | 'end';
+      readonly retry?: CallAttempt;
+      /** The token waits instead until its block's handlers have taken the messages up to this time (mailbox/block-ends.ts). */
+      readonly queuedUpToMs?: number;
+    });
 
 /** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface CallInDoubt {

@@ -1,4 +1,3 @@
-import { staysOpen } from '../../../definitions/model/paths.ts';
 /**
  * Moves the timers with a computed date when a variable that they read has changed (definitions/model/time/following-timers.ts).
  *
@@ -7,6 +6,7 @@ import { staysOpen } from '../../../definitions/model/paths.ts';
  * F3 A non-interrupting timer is due only for a value that is later than the one for which it last fired. Until then it is idle.
  * F4 A timer whose date cannot be computed is idle too, and keeps its instance failed. So it never fires at its old time.
  */
+import { staysOpen } from '../../../definitions/model/paths.ts';
 import {
   followedBy,
   mayReadClock,

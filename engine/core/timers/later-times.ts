@@ -13,8 +13,10 @@ export function awaitLaterTimes(step: Step, fired: WaitOf<'timer'>): void {
   const { cycle, elementId, trigger = 0, time } = fired;
   if (cycle === undefined) {
     const timer = timerOf(step, fired);
-    if (timer !== null && followedBy(timer, step.scopeOf(fired).graph.rules) !== null)
-      addIdleTimer(step, fired, { ...memoryOf(fired), firedForMs: valueOf(fired) });
+    if (timer === null || followedBy(timer, step.scopeOf(fired).graph.rules) === null) return;
+    // After an operator has fired the timer early, any date that is still to come counts as a later one.
+    const latestMs = step.stimulus?.kind === 'fireTimer' ? step.context.nowMs : Infinity;
+    addIdleTimer(step, fired, { ...memoryOf(fired), firedForMs: Math.min(valueOf(fired), latestMs) });
     return;
   }
   const holder = step.holderOf(fired);

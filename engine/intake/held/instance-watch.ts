@@ -226,8 +226,9 @@ function isAnswer({ status, reply }: State): boolean {
 
 /** A reply takes precedence over the instance's later failure or end. */
 function outcomeOf({ status, failure, reply }: State): InstanceOutcome {
-  if (reply !== null) return reply.isInterrupted === true ? { kind: 'interrupted' } : replied(reply);
-  if (failure !== null) return { kind: 'failed', ...failure };
+  if (reply?.runOutcome === 'interrupted') return { kind: 'interrupted' };
+  if (reply !== null && reply.runOutcome === undefined) return replied(reply);
+  if (failure !== null && reply === null) return { kind: 'failed', ...failure };
   if (status === null) return { kind: 'ended' };
   return status === 'completed' || status === 'terminated' ? { kind: 'ended', status } : { kind: 'running' };
 }

@@ -32,8 +32,8 @@ export interface StoredReply {
   readonly contentType: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly bodyBase64: string;
-  /** This stands for the reply of a handler that was interrupted. */
-  readonly isInterrupted?: true;
+  /** This stands for the reply of a handler whose run has ended without one. */
+  readonly runOutcome?: 'finished' | 'interrupted';
 }
 
 export function sealReply(cipher: PayloadCipher, reply: StoredReply | null, owner: string): string | null {

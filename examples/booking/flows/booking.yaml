@@ -67,7 +67,9 @@ steps:
               - call: reserve
                 id: reserve-longer
                 input: { bookingId: =booking.id, sku: =booking.sku, until: =extension.until }
-              - { id: extend, set: { until: =extension.until, nextFee: =date and time(extension.until) } }
+              - id: extend
+                # An earlier date must not take the next fee back to a day that has been charged.
+                set: { until: =extension.until, nextFee: '=max(nextFee, date and time(extension.until))' }
               - { id: say-extended, reply: '={extended: true, until: until}' }
             on-error:
               code: OUT_OF_STOCK

@@ -283,7 +283,9 @@ function waitView(wait: Wait, partId: number | null, heldFor: HeldFor): Record<s
     case 'signal':
       return { ...common, name: shownName(wait.name, wait) };
     case 'hold':
-      return { ...common, before: wait.before, callNumbers: heldFor(wait) };
+      return wait.queuedUpToMs === undefined
+        ? { ...common, before: wait.before, callNumbers: heldFor(wait) }
+        : { ...common, before: 'block-end', callNumbers: [] };
     case 'user-task':
     case 'condition':
     case 'ad-hoc':

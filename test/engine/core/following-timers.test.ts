@@ -59,6 +59,13 @@ test('F2: a moved timer has a new row, and a turn for its old time is refused', 
   assert.equal(instance.fire('due').status, 'completed');
 });
 
+test('after an operator has fired a timer early, it is due for any date that is still to come', () => {
+  const instance = new Instance(continuing).start({ variables: { until: day(9) } });
+  instance.mustAdvance({ kind: 'fireTimer', waitId: instance.wait('timer', 'fee').id });
+  assert.deepEqual(dueDays(instance.set({ other: 1 })), []);
+  assert.deepEqual(dueDays(instance.set({ until: day(3) })), [3]);
+});
+
 test('another variable, an equal value and an equal instant move nothing', () => {
   const instance = instanceOf(WAITS).start({ variables: { until: day(1) } });
   const wait = instance.wait('timer', 'due');

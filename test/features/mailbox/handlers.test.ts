@@ -26,6 +26,21 @@ const BPMN = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" x
 <endEvent id="answered"><extensionElements><q:reply body="{n: asked.n}"/></extensionElements></endEvent>
 </subProcess></process></definitions>`;
 
+const BUSY_BLOCK = `steps: [${START}, { try: [{ id: own, call: work, input: none }], on-message: [${HANDLER}] }, { end: done }]`;
+
+/** The block's own call finishes while one handler runs and the message for the next is queued. */
+async function finishedBeforeItsHandlers(engine) {
+  const shop = await Shop.open(engine, BUSY_BLOCK, { ask: ASK });
+  const id = await shop.start({ ref: 'A' });
+  const own = await shop.task();
+  void shop.send('ask', { ref: 'A', n: 1 });
+  const running = await shop.task();
+  const queued = shop.send('ask', { ref: 'A', n: 2 });
+  await shop.untilQueued(1);
+  await engine.complete(own, {});
+  return { shop, id, running, queued };
+}
+
 for (const target of testDatabases()) {
   describe(`handlers of messages, on ${target.name}`, () => {
     let engine;
@@ -45,6 +60,61 @@ for (const target of testDatabases()) {
       assert.deepEqual(await shop.work(), { n: 2 });
       assert.deepEqual([(await first).body, (await second).body], [{ n: 1 }, { n: 2 }]);
       assert.equal((await engine.ended(id)).status, 'completed');
+    });
+
+    it('take their queued messages before a result ends their block, and let later ones go', async () => {
+      const { shop, id, running, queued } = await finishedBeforeItsHandlers(engine);
+      const hold = (await engine.instance(id)).waits.find(({ kind }) => kind === 'hold');
+      assert.equal(hold.before, 'block-end');
+      await engine.complete(running, {});
+      const second = await shop.task();
+      assert.equal((await shop.send('ask', { ref: 'A', n: 3 })).status, 422);
+      await engine.complete(second, {});
+      assert.deepEqual((await queued).body, { n: 2 });
+      assert.equal((await engine.ended(id)).status, 'completed');
+    });
+
+    it('let their block end once its queued message is discarded', async () => {
+      const { shop, id, running, queued } = await finishedBeforeItsHandlers(engine);
+      const [message] = await shop.untilQueued(1);
+      await engine.call('DELETE', `/admin/buffered-messages/${message.id}`);
+      assert.equal((await queued).status, 410);
+      await engine.complete(running, {});
+      assert.equal((await engine.ended(id)).status, 'completed');
+    });
+
+    it('keep their block open through a migration', async () => {
+      const { shop, id, running, queued } = await finishedBeforeItsHandlers(engine);
+      const flow = BUSY_BLOCK.replace('end: done', 'end: settled');
+      const deploymentId = await engine.deploy(shop.files({ 'flows/p.yaml': flow }, { ask: ASK }, '2'));
+      const moved = await engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
+      assert.equal(moved.status, 200, JSON.stringify(moved.body));
+      await engine.complete(running, {});
+      await shop.work();
+      assert.deepEqual((await queued).body, { n: 2 });
+      assert.equal((await engine.ended(id)).ends.at(-1), 'end-settled');
+    });
+
+    it('give a sender no reply of another run, if its own has none', async () => {
+      const steps = `[{ choose: [{ when: =asked.n > 1, steps: [{ reply: '={n: asked.n}' }] }] }]`;
+      const flow = `steps: [${START}, { wait: back, ${keyed()} }]\non-message: [{ ${ASKED}, steps: ${steps} }]`;
+      const shop = await Shop.open(engine, flow, { ask: ASK, back: {} });
+      await shop.start({ ref: 'A' });
+      assert.equal((await shop.send('ask', { ref: 'A', n: 1 }, 'k')).status, 202);
+      assert.deepEqual((await shop.send('ask', { ref: 'A', n: 2 })).body, { n: 2 });
+      const again = await shop.send('ask', { ref: 'A', n: 1 }, 'k');
+      assert.deepEqual([again.status, again.body.n], [202, undefined]);
+    });
+
+    it('do not hold the deadline of their block once they have failed', async () => {
+      const failing = `{ ${ASKED}, steps: [{ choose: [{ when: =asked.absent.isFine, steps: [set: { fine: true }] }] }] }`;
+      const block = `{ try: [{ wait: back, ${keyed()} }], on-message: [${failing}], on-timeout: { at: =opened.due, steps: [{ end: overdue }] } }`;
+      const shop = await Shop.open(engine, `steps: [${START}, ${block}]`, { ask: {}, back: {} });
+      const id = await shop.start({ ref: 'A', due: new Date(Date.now() + 4_000).toISOString() });
+      await shop.send('ask', { ref: 'A' });
+      assert.equal((await engine.instance(id)).status, 'failed');
+      const { ends } = await engine.until(id, ({ status }) => status === 'completed');
+      assert.equal(ends.at(-1), 'end-overdue');
     });
 
     it('give each run of an event sub-process its own message, and leave the last one to the process', async () => {

@@ -88,6 +88,26 @@ for (const target of testDatabases()) {
       assert.deepEqual((await variablesAtEnd(id)).seen, [1, 2]);
     });
 
+    it('gives no later round an approval that came for an open wait, after its deadline', async () => {
+      const flow = `steps:
+  - ${START}
+  - set: { due: =opened.due, approvals: 0 }
+  - repeat: { at-most: 2 }
+    steps:
+      - wait:
+          - { channel: pay, ${keyed()} steps: [{ id: count, set: { approvals: =approvals + 1 } }] }
+          - { timer: { at: =due }, steps: [{ id: later, set: { due: '="2100-01-01T00:00:00Z"' } }] }`;
+      const shop = await Shop.open(engine, flow, { pay: {} });
+      const due = new Date(Date.now() + 3_000).toISOString();
+      const id = await shop.start({ ref: 'A', due });
+      assert.equal((await engine.post(`/admin/instances/${id}/pause`, {})).status, 200);
+      await untilPast(due);
+      assert.equal((await shop.send('pay', { ref: 'A' })).status, 202);
+      await engine.post(`/admin/instances/${id}/resume`, {});
+      await shop.untilLetters(1);
+      assert.equal((await engine.instance(id)).variables.approvals, 0);
+    });
+
     it('takes no message before its question with queue: false', async () => {
       const shop = await Shop.open(engine, rounds('queue: false'), { pay: {} });
       await shop.start({ ref: 'A', wanted: 1 });
@@ -203,6 +223,22 @@ for (const target of testDatabases()) {
       assert.equal((await engine.ended(id)).status, 'completed');
     });
 
+    it('queues a local message for the instance with its key, and not for its sender', async () => {
+      const flow = `steps:
+  - ${START}
+  - { send: greetings, body: '={ref: opened.friend, from: opened.ref}' }
+  - ${WORK}
+  - { wait: greetings, ${keyed()} }`;
+      const greetings = { transport: 'local', bind: undefined, 'ack-mode': undefined, buffer: 'PT1H' };
+      const shop = await Shop.open(engine, flow, { greetings });
+      const ids = [await shop.start({ ref: 'A', friend: 'B' }), await shop.start({ ref: 'B', friend: 'A' })];
+      await shop.untilQueued(2);
+      await shop.work();
+      await shop.work();
+      const senders = await Promise.all(ids.map(async (id) => (await variablesAtEnd(id)).got.from));
+      assert.deepEqual(senders, ['B', 'A']);
+    });
+
     it('keeps its messages through a migration', async () => {
       const shop = await Shop.open(engine, PAYMENT, { pay: {} });
       const id = await shop.start({ ref: 'A' });
@@ -217,6 +253,31 @@ for (const target of testDatabases()) {
       assert.equal(moved.status, 200, JSON.stringify(moved.body));
       await shop.work();
       assert.deepEqual((await engine.ended(id)).ends, ['end-settled']);
+    });
+
+    it('refuses a migration to a version that would never take a queued message', async () => {
+      const shop = await Shop.open(engine, PAYMENT, { pay: {} });
+      const id = await shop.start({ ref: 'A' });
+      await shop.send('pay', { ref: 'A' });
+      const deploymentId = await engine.deploy(
+        shop.files({ 'flows/p.yaml': `steps: [${START}, ${WORK}]` }, {}, '2'),
+      );
+      const { status, body } = await engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
+      assert.equal(status, 409, JSON.stringify(body));
+      assert.match(JSON.stringify(body), /would take the queued messages on channel pay/);
+      await shop.untilQueued(1);
+    });
+
+    it('warns in the preview of a move that passes the wait for a queued message', async () => {
+      const shop = await Shop.open(engine, PAYMENT, { pay: {} });
+      const id = await shop.start({ ref: 'A' });
+      await shop.send('pay', { ref: 'A' });
+      const { body } = await engine.post(`/admin/instances/${id}/move`, {
+        moves: [{ from: `call-${shop.module}-work`, to: 'end-paid' }],
+        dryRun: true,
+      });
+      assert.match(JSON.stringify(body), /queued messages on channel pay .* become dead letters/);
+      await shop.untilQueued(1);
     });
 
     it('holds a sender for its reply, and tells it if its message is never taken', async () => {

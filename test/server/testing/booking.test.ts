@@ -53,7 +53,7 @@ function expectedCalls(story: readonly Event[]): readonly string[] {
     if (event.kind === 'cancellations' && !isOut) return [...calls, 'void', 'release'];
     if (event.kind !== 'extensions') continue;
     calls.push(`reserve ${now + event.hours + 0.5}`);
-    if (event.isInStock) nextFee = now + event.hours + 0.5;
+    if (event.isInStock) nextFee = Math.max(nextFee, now + event.hours + 0.5);
   }
   return [...calls, 'assess', 'void', 'release'];
 }

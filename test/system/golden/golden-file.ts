@@ -21,7 +21,7 @@ import type { Stimulus } from '../../../engine/core/state/stimulus.ts';
 import { Instance } from '../../engine/core/instance.ts';
 import { cases } from './cases.ts';
 import type { GoldenCase } from './golden-case.ts';
-import { takeStep, type Step } from './steps.ts';
+import { fire, takeStep, type Step } from './steps.ts';
 
 const GOLDEN_DIR = fileURLToPath(new URL('.', import.meta.url));
 const PACKAGE_FILE = fileURLToPath(new URL('../../../package.json', import.meta.url));
@@ -97,5 +97,6 @@ export function instanceAfter(golden: GoldenCase, point: Point): Instance {
   const instance = Instance.at(golden.process, snapshot, golden.options);
   for (const [store, key, value] of point.records) instance.records.set(store, key, value);
   instance.nowMs = point.nowMs;
-  return instance.mustAdvance(point.stimulus);
+  const { stimulus } = point;
+  return stimulus.kind === 'timer' ? fire(instance, stimulus.waitId) : instance.mustAdvance(stimulus);
 }

@@ -17,6 +17,15 @@ export type Step =
   | readonly [verb: 'finish', adHocId: string]
   | readonly [verb: 'retry'];
 
+/** The stories fire timers in any order, but only an operator can fire one while an older one is open. */
+export function fire(instance: Instance, waitId: number): Instance {
+  const timers = instance.allWaits.filter((wait) => wait.kind === 'timer');
+  const dueAtMs = timers.find(({ id }) => id === waitId)?.dueAtMs ?? instance.nowMs;
+  instance.nowMs = Math.max(instance.nowMs, dueAtMs);
+  const hasOlder = timers.some((timer) => timer.dueAtMs < dueAtMs);
+  return instance.mustAdvance({ kind: hasOlder ? 'fireTimer' : 'timer', waitId });
+}
+
 export function takeStep(instance: Instance, step: Step): void {
   switch (step[0]) {
     case 'complete':
@@ -35,7 +44,7 @@ export function takeStep(instance: Instance, step: Step): void {
       instance.send(step[1], step[4], { aliases: [{ name: step[2], value: step[3] }] });
       return;
     case 'fire':
-      instance.fire(step[1], step[2]);
+      fire(instance, instance.wait('timer', step[1], step[2]).id);
       return;
     case 'signal':
       instance.signal(step[1], step[2]);

@@ -1,7 +1,7 @@
+/** `try`: steps, and what is done when they fail, take too long, escalate or are undone. */
 import { optional, readForm, required, type FieldValues, type Fields, type Form } from '../../yaml/forms.ts';
 import { mapped } from '../../yaml/kinds.ts';
 import { flag } from '../../yaml/scalars.ts';
-/** `try`: steps, and what is done when they fail, take too long, escalate or are undone. */
 import type { Handler, Step, TryStep } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';
 import { channel, code, steps, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';

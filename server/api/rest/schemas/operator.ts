@@ -355,9 +355,9 @@ const instances: Readonly<Record<string, Schema>> = {
         ...waitFields,
         kind: unionTag('hold'),
         before: {
-          ...oneOf(['request', 'end']),
+          ...oneOf(['request', 'end', 'block-end']),
           description:
-            'The token waits before the request of its step, or before the end of its flow or iteration.',
+            'The token waits before the request of its step, or before the end of its flow or iteration. At `block-end`, it waits for no call, but for the handlers of its block to take the queued messages.',
         },
         callNumbers: {
           ...listOf(count),

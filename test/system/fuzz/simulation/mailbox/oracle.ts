@@ -23,6 +23,8 @@ export class Oracle {
   readonly #beganAtMs: number;
   /** This has a channel once for each wait that has opened on it. */
   readonly #awaited: string[] = [];
+  /** These messages came while their wait was open, and no later wait may take them. */
+  readonly #forOpenWait = new Set<Message>();
   #index = 0;
   #round = 0;
 
@@ -76,6 +78,7 @@ export class Oracle {
     this.sights.add(
       this.#canTake(message.channel) ? 'behind' : this.isPaused ? 'paused' : `queued while ${this.state}`,
     );
+    if (isOpen && this.#room(message.channel, isOpen) < Infinity) this.#forOpenWait.add(message);
     this.queued.push(message);
     return 'kept';
   }
@@ -148,8 +151,9 @@ export class Oracle {
     this.#round += 1;
     if (this.#round === this.stop.rounds) [this.#index, this.#round] = [this.#index + 1, 0];
     this.#enter();
-    const isReachable = ({ channel }: Message): boolean =>
-      this.#isAwaited(channel) || this.#ahead(channel).length > 0;
+    const isReachable = (message: Message): boolean =>
+      !this.#forOpenWait.has(message) &&
+      (this.#isAwaited(message.channel) || this.#ahead(message.channel).length > 0);
     const lost = this.queued.filter((message) => !isReachable(message));
     if (lost.length > 0) this.sights.add('dead letter');
     this.letters.push(...lost.map(({ name }) => name));

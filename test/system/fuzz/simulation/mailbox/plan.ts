@@ -28,12 +28,15 @@ export interface Plan {
 
 export function randomPlan(random: Random): Plan {
   const isBuffered = random.chance(0.4);
-  const stops = Array.from({ length: random.between(1, 3) }, (_, index): Stop => {
+  const stopCount = random.between(1, 3);
+  const stops = Array.from({ length: stopCount }, (_, index): Stop => {
     const rounds = random.chance(0.4) ? random.between(2, 4) : 1;
     const own = CHANNELS.filter(() => random.chance(0.5));
     const channels = own.length === 0 ? [random.pick(CHANNELS)] : own;
     const choices =
-      isBuffered && rounds > 1 ? [true, true, false] : [true, false, undefined, undefined, undefined];
+      isBuffered && (rounds > 1 || stopCount > 1)
+        ? [true, true, false]
+        : [true, false, undefined, undefined, undefined];
     const hasHandlers = rounds === 1 && random.chance(0.4);
     return {
       id: `stop${index}`,
