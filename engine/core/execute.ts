@@ -41,7 +41,7 @@ import {
   beforeWork,
   leaveAsPlanned,
 } from './depth-first/phases.ts';
-import { releaseEmptied } from './mailbox/block-ends.ts';
+import { heldEndsOf, releaseBlockEnd } from './mailbox/block-ends.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { reportStuckJoins } from './semantics/dead-joins.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
@@ -57,6 +57,7 @@ import { isRun, isWithin, type LiveToken } from './state/live-state.ts';
 import { hasFrames } from './state/loop-facts.ts';
 import type { Failure } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
+import { followVariables } from './timers/follow-variables.ts';
 
 /** The most flow nodes that a turn may execute. It is a guess, far above a sensible model, and takes some tens of milliseconds. */
 export const STEP_LIMIT = 10_000;
@@ -106,7 +107,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
     settleTransaction(step) ||
     (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step))) ||
     followSettledCalls(step) ||
-    releaseEmptied(step)
+    releaseBlockEnds(step)
   );
   failOversizedAgenda(step);
   mergeStuckParts(step);
@@ -118,6 +119,15 @@ function followSettledCalls(step: Step): boolean {
   return (
     step.endedAs === null && (resumeCompensations(step) || undoLateSuccesses(step) || releaseHolds(step))
   );
+}
+
+/** Continues the steps that have waited for the handlers of their blocks. Returns whether there were any. */
+function releaseBlockEnds(step: Step): boolean {
+  const held = heldEndsOf(step);
+  if (held.length === 0 || step.pause !== undefined) return false;
+  // A handler may have moved a timer to before the end of the steps, or past it.
+  followVariables(step);
+  return held.filter((end) => releaseBlockEnd(step, end)).length > 0;
 }
 
 /** Runs `work` for a token. If it throws ElementFailure, only that token fails, and the turn continues. */

@@ -3,7 +3,6 @@
  * state.
  * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal
  */
-import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
@@ -101,7 +100,7 @@ export class InstanceCommands {
     signals: readonly HeldSignal[],
   ): Promise<TurnPreview & { readonly due: readonly DueEvent[] }> {
     const turn = await this.#dryTurn(instanceId, { kind: 'resume' });
-    return { ...previewOf(turn), due: dueOnResume(turn, signals, databaseNowMs()) };
+    return { ...previewOf(turn), due: dueOnResume(turn, signals) };
   }
 
   /** A paused instance shows who has paused it. */

@@ -23,9 +23,8 @@ export interface HeldSignal {
 
 /** The kept results come first, and then the rest, oldest first. An earlier event may end the wait of a later one. */
 export function dueOnResume(
-  { before, after }: DryTurn,
+  { before, after, nowMs }: DryTurn,
   signals: readonly HeldSignal[],
-  nowMs: number,
 ): readonly DueEvent[] {
   const waitsAfter = waitsOf(after);
   const leftIds = new Set(waitsAfter.map(({ id }) => id));

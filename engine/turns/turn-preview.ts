@@ -14,6 +14,7 @@ export interface DryTurn {
   readonly before: Snapshot;
   readonly after: Snapshot;
   readonly effects: readonly Effect[];
+  readonly nowMs: number;
   /** These joins would wait for a token that cannot come. */
   readonly deadJoins: readonly string[];
 }

@@ -256,7 +256,11 @@ class ApplyPass implements TurnSteps {
         ? { ...after, scopes: [], tokens: [], waits: [], parts: [] }
         : work.snapshotWith(choice);
     if (before === null || process === null) throw new Error(`instance ${work.origin.id} was not read`);
-    return { kind: 'previewed', turn: { before, after, effects, deadJoins: deadJoins(process, after) } };
+    const { nowMs } = this.#state.time;
+    return {
+      kind: 'previewed',
+      turn: { before, after, effects, nowMs, deadJoins: deadJoins(process, after) },
+    };
   }
 
   #toOne(target: StartTarget | InstanceTarget, turn: ReadyTurn): AppliedTurn {

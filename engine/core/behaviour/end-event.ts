@@ -3,6 +3,7 @@ import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
+import { holdBlockEnd } from '../mailbox/block-ends.ts';
 import { causeOf } from '../secrets/site-marks.ts';
 import { rethrowBpmnError, throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
@@ -60,18 +61,20 @@ export const endEvent: Behaviour<EndEvent> = {
 
 /** Ends the token's process, its loop, or its run of that loop, with all that runs inside. */
 function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit): void {
-  if (reach === 'process') {
-    terminateScope(step, runningPartOfProcess(token), status);
-    return;
-  }
-  let { scope } = token;
-  while (scope.owner !== null && activityAt(scope.owner).loop === null) scope = scope.owner.scope;
+  const scope = reach === 'process' ? runningPartOfProcess(token) : bodyOfLoop(token);
+  if (holdBlockEnd(step, token, scope)) return;
   const run = scope.owner;
-  if (run === null) throw new InvariantError(`${token.elementId} stands in no loop`);
   terminateScope(step, scope, status);
-  if (reach === 'run') return;
+  if (reach !== 'loop' || run === null) return;
   step.historyIn(run.scope, 'completed', run.elementId, { loopCounter: (run.scope.index ?? 0) + 1 });
   endRun(step, run, true);
+}
+
+function bodyOfLoop(token: LiveToken): LiveScope {
+  let { scope } = token;
+  while (scope.owner !== null && activityAt(scope.owner).loop === null) scope = scope.owner.scope;
+  if (scope.owner === null) throw new InvariantError(`${token.elementId} stands in no loop`);
+  return scope;
 }
 
 /**

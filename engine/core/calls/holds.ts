@@ -62,7 +62,7 @@ export function releaseHolds(step: Step): boolean {
 function release(step: Step, wait: WaitOf<'hold'>): boolean {
   const { elementId, before, retry } = wait;
   const token = step.holderOf(wait);
-  if ('tokens' in token || wait.queuedUpToMs !== undefined) return false;
+  if ('tokens' in token || wait.blockEnd !== undefined) return false;
   const isHeld = before === 'end' ? step.interruptedCalls?.holds(token.scope.id) : isInHeldScope(step, token);
   if (isHeld === true) return false;
   step.satisfyWait(wait);

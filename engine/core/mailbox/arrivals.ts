@@ -20,6 +20,7 @@ import { admitMessage } from '../messages/admit-message.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { AliasValue, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { isClosing } from './block-ends.ts';
 import { isOlder, type Acceptance, type Address, type Envelope, type MessageQueue } from './mailbox.ts';
 import { isOrdered, Order } from './order.ts';
 import { receiversOf, type Receiver } from './process-receivers.ts';
@@ -63,6 +64,7 @@ export function meetArrival(step: Step, stimulus: Arrival): AdvanceResult | null
 
 /** A buffered message is early for every wait, however late it is offered. So the second round of a loop cannot take it. */
 function isOpenFor(step: Step, wait: WaitOf<'message'>, { wasBuffered, mayStart }: Envelope): boolean {
+  if (isClosing(step, wait)) return false;
   if (wasBuffered !== true) return true;
   const node = step.scopeOf(wait).graph.node(wait.elementId);
   const queue = sourceOf(node, wait.trigger)?.queue ?? mayStart;
@@ -181,7 +183,7 @@ function late(
 ): AdvanceResult {
   const state =
     queue === undefined ? 'does not wait for this message now' : 'has queued a message with this key already';
-  const outlook = ahead.length === 0 ? 'has no later wait' : 'its next wait lacks queue: true';
+  const outlook = ahead.length === 0 ? 'has no later wait' : 'a later wait lacks queue: true';
   return {
     kind: 'refused',
     code: 'SUTRA.INBOUND.NOT_CORRELATED',

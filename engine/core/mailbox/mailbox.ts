@@ -44,6 +44,19 @@ export interface Acceptance {
   readonly atMs: number;
 }
 
+/** The place in the order of events at which the steps of a block have ended (block-ends.ts). */
+export interface BlockEnd {
+  /** The outermost scope that they leave. */
+  readonly scopeId: number;
+  readonly atMs: number;
+  /** The messages from these places on, and those of other queues, have come later. */
+  readonly queueEnds: readonly QueuePlace[];
+  /** The message that has ended them, if it was accepted before its turn. */
+  readonly messageId?: string;
+  /** They have ended in a repair or a resume, perhaps by a result that was kept for long. So no timer counts as older. */
+  readonly isKept?: true;
+}
+
 /** Only a message with an envelope can be queued, because its sender's engine keeps the body. */
 export interface Envelope {
   readonly id: string;

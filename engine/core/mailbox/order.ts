@@ -23,8 +23,7 @@ export class Order {
 
   constructor(step: Step, failure: Failure | null) {
     this.#step = step;
-    // No handler of a failed instance finishes by itself, so none holds up a deadline.
-    for (const scope of failure === null ? step.scopes.values() : [])
+    for (const scope of step.scopes.values())
       if (scope.parent !== null && isExclusiveRun(scope)) this.#runs.set(scope.parent, scope);
     if (step.pause !== undefined) this.#running = new Set();
     else this.#running = failure === null ? null : (deadlinesOf(step, failure) ?? new Set());

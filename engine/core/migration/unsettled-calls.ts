@@ -22,7 +22,7 @@ export function checkUnsettledCalls(step: Step, reasons: MigrationReasons): void
     const obstacle = wait === undefined ? null : obstacleAt(step, token, wait);
     if (obstacle !== null) reasons.add(elementId, id, `${elementId} ${obstacle}`);
     // Only in a failed instance does a hold outlast its calls.
-    const isHeld = waits.some((each) => each.kind === 'hold' && each.queuedUpToMs === undefined);
+    const isHeld = waits.some((each) => each.kind === 'hold' && each.blockEnd === undefined);
     if (interrupted.length === 0 && isHeld) {
       const message = `${elementId} is held until the instance is repaired; run sutra instance retry ${step.before.instanceId}, or move its tokens`;
       reasons.add(elementId, id, message);

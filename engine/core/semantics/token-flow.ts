@@ -12,7 +12,7 @@ import { ownContext } from '../data/scope-variables.ts';
 import { endListenersOfScope } from '../depth-first/elements.ts';
 import { startListeners } from '../depth-first/unwinding.ts';
 import { pathsOfSplit } from '../keys/places.ts';
-import { holdForQueued } from '../mailbox/block-ends.ts';
+import { holdBlockEnd } from '../mailbox/block-ends.ts';
 import { hasReturned, isFlowWithInputs, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { noteFlow } from './coverage.ts';
@@ -64,7 +64,7 @@ function branchOff(
  */
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
-  if (holdForQueued(step, token)) return;
+  if (holdBlockEnd(step, token, scope)) return;
   step.removeToken(token);
   if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
   if (scope.tokens.size === 0 || (step.interruptedCalls !== null && tokensOfFlow(scope).length === 0))

@@ -18,7 +18,7 @@ import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { TimerTime } from '../../../definitions/model/time/timer-definition.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
-import type { Mailbox } from '../mailbox/mailbox.ts';
+import type { BlockEnd, Mailbox } from '../mailbox/mailbox.ts';
 import type { StoredMarks } from '../secrets/instance-marks.ts';
 import type { CoreCode } from './codes.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -426,8 +426,8 @@ export type Wait =
       readonly kind: 'hold';
       readonly before: 'request' | 'end';
       readonly retry?: CallAttempt;
-      /** The token waits instead until its block's handlers have taken the messages up to this time (mailbox/block-ends.ts). */
-      readonly queuedUpToMs?: number;
+      /** The token waits instead for the handlers of its block. */
+      readonly blockEnd?: BlockEnd;
     });
 
 /** A call whose request may have had its effect, and without whose outcome the instance has gone on. */

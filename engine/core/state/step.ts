@@ -93,6 +93,8 @@ export class Step {
   queues: readonly MessageQueue[];
   /** This turn has held a timer, because another event comes first. */
   holdsTimer = false;
+  /** These tokens have waited for the handlers of their blocks, and do not wait again (mailbox/block-ends.ts). */
+  releasedEnds: Set<LiveToken> | null = null;
   /** Gives the mailbox that the turn leaves (mailbox/next-event.ts). Only a start, which has none, leaves this null. */
   closeMailbox: ((step: Step, failure: Failure | null) => Mailbox | undefined) | null = null;
   readonly compensations: CompensationBook;

@@ -1,5 +1,6 @@
-/** Moves one timer on an operator's command. No token moves, so a failed instance takes this too. */
-import { endedRefusal, isEnded, refusal, type StimulusOf } from '../apply-stimulus.ts';
+/** Moves one timer on an operator's command. A failed or paused instance takes this too. */
+import { endedRefusal, isEnded, refusal, run, type StimulusOf } from '../apply-stimulus.ts';
+import { isHalted } from '../halt.ts';
 import { waitForTime } from '../semantics/event-waits.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { Step } from '../state/step.ts';
@@ -26,5 +27,6 @@ export function setTimer(step: Step, { waitId, dueAtMs }: StimulusOf<'setTimer'>
   const memory = { ...memoryOf(wait), computedMs: wait.computedMs ?? wait.dueAtMs };
   waitForTime(step, step.holderOf(wait), elementId, times, trigger, memory);
   step.historyIn(step.scopeOf(wait), 'timerMoved', elementId, { dueAtMs });
-  return step.finish();
+  // The end of a block may have waited for the timer.
+  return isHalted(before) ? step.finish() : run(step);
 }

@@ -27,7 +27,7 @@ export interface BufferCheck {
 }
 
 /**
- * Uses `buffer_check_pkey` and `buffered_message_lookup`. Most checks find no message; the statement deletes those
+ * Uses `buffer_check_pkey` and `buffered_message_keys`. Most checks find no message; the statement deletes those
  * itself, unless they are a mailbox's (`mailboxes.ts`). Its row locks end with it.
  */
 const takeChecks = (filter: string): string => `
@@ -80,7 +80,7 @@ export async function takeBufferChecks(
   return { rows, hasMore: rows.length > 0 || count === limit };
 }
 
-/** Reads each group's oldest message: if it cannot be delivered, neither can later ones. Uses `buffered_message_lookup`. */
+/** Reads each group's oldest message: if it cannot be delivered, neither can later ones. Uses `buffered_message_keys`. */
 export const READ_BUFFER_HEADS = {
   name: 'read_buffer_heads',
   text: `

@@ -4,7 +4,7 @@ import type { ChannelName } from '../../ports/transport.ts';
 import { returningRows } from '../driver/returning.ts';
 import { ACCEPTED_AT_MS } from './messages.ts';
 
-/** Uses `buffered_message_lookup` and `buffer_check_pkey`. A message without an open check has been tried, and was not taken. */
+/** Uses `buffered_message_keys` and `buffer_check_pkey`. A message without an open check has been tried, and was not taken. */
 export const READ_IN_TRANSIT = {
   name: 'read_in_transit',
   text: `

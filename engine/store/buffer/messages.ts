@@ -135,7 +135,7 @@ export interface MessageGroup {
   readonly count: number;
 }
 
-/** Uses `buffered_message_lookup`. */
+/** Uses `buffered_message_keys`. */
 export const READ_BUFFER_QUEUES = {
   name: 'read_buffer_queues',
   text: `

@@ -283,7 +283,7 @@ function waitView(wait: Wait, partId: number | null, heldFor: HeldFor): Record<s
     case 'signal':
       return { ...common, name: shownName(wait.name, wait) };
     case 'hold':
-      return wait.queuedUpToMs === undefined
+      return wait.blockEnd === undefined
         ? { ...common, before: wait.before, callNumbers: heldFor(wait) }
         : { ...common, before: 'block-end', callNumbers: [] };
     case 'user-task':

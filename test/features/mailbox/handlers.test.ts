@@ -106,17 +106,6 @@ for (const target of testDatabases()) {
       assert.deepEqual([again.status, again.body.n], [202, undefined]);
     });
 
-    it('do not hold the deadline of their block once they have failed', async () => {
-      const failing = `{ ${ASKED}, steps: [{ choose: [{ when: =asked.absent.isFine, steps: [set: { fine: true }] }] }] }`;
-      const block = `{ try: [{ wait: back, ${keyed()} }], on-message: [${failing}], on-timeout: { at: =opened.due, steps: [{ end: overdue }] } }`;
-      const shop = await Shop.open(engine, `steps: [${START}, ${block}]`, { ask: {}, back: {} });
-      const id = await shop.start({ ref: 'A', due: new Date(Date.now() + 4_000).toISOString() });
-      await shop.send('ask', { ref: 'A' });
-      assert.equal((await engine.instance(id)).status, 'failed');
-      const { ends } = await engine.until(id, ({ status }) => status === 'completed');
-      assert.equal(ends.at(-1), 'end-overdue');
-    });
-
     it('give each run of an event sub-process its own message, and leave the last one to the process', async () => {
       const shop = await Shop.open(engine, { 'bpmn/p.bpmn': BPMN }, { ask: ASK, back: {} });
       const id = await shop.start({ ref: 'A' });

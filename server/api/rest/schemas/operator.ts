@@ -357,7 +357,7 @@ const instances: Readonly<Record<string, Schema>> = {
         before: {
           ...oneOf(['request', 'end', 'block-end']),
           description:
-            'The token waits before the request of its step, or before the end of its flow or iteration. At `block-end`, it waits for no call, but for the handlers of its block to take the queued messages.',
+            'The token waits before the request of its step, or before the end of its flow or iteration. At `block-end`, it waits for no call, but for the handlers of its block.',
         },
         callNumbers: {
           ...listOf(count),
