@@ -43,6 +43,8 @@ export interface Search {
   readonly ofTenant?: string;
   /** A row is an input that no instance has taken. Erasure reads them all, and deletes those that are certainly the person's. */
   readonly isInput?: true;
+  /** A row is judged and named by itself, even while an instance owns it. */
+  readonly isApart?: true;
   /** A condition on the rows that an administrator may erase one by one. Default: none may be. */
   readonly erasable?: string;
 }

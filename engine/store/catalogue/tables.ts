@@ -238,7 +238,7 @@ export const tables = {
       columns: { headers: 'text', body: 'bytea', content_digest: 'text' },
     },
     owned: { column: 'instance_id', isDispensable: true },
-    searched: { kind: 'buffered-message', isInput: true, erasable: 'true' },
+    searched: { kind: 'buffered-message', isInput: true, isApart: true, erasable: 'true' },
     scope: 'channel',
     hasAuditedIds: true,
     tenancy: { stage: 'triggers', countedAs: 'messages', refuses: true },

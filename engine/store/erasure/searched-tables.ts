@@ -47,7 +47,9 @@ export async function listSearchedTables(
   ]);
   const described = own.flatMap((table) => {
     const { key = [], columns = null } = descriptions.find(({ name }) => name === table.name) ?? {};
-    return columns === null ? [] : [{ ...table, key, columns }];
+    if (columns === null) return [];
+    const { owned: _owned, searched, ...facts } = table;
+    return [{ ...(searched?.isApart === true ? { ...facts, searched } : table), key, columns }];
   });
   return [...described, ...declared.map(({ schema, stores }) => storeTable(schema, stores))];
 }
