@@ -172,8 +172,9 @@ export const CEILINGS = {
 
 /** No request or key names an amount for these settings. They bound a sum of many requests, or the engine's own work. */
 export const NOT_ASKED_FOR = `
-  broker.max-waiting buffer.max-count buffer.max-per-key dead-letter.max-count external-task.max-attempts
-  external-task.max-publish-rate feel.max-cost feel.max-depth feel.max-iterations feel.max-list-size feel.max-turn-cost
+  broker.max-waiting buffer.max-count buffer.max-per-instance buffer.max-per-key dead-letter.max-count
+  external-task.max-attempts external-task.max-publish-rate
+  feel.max-cost feel.max-depth feel.max-iterations feel.max-list-size feel.max-turn-cost
   history.max-payload-bytes http.max-followers http.max-hold intake.max-in-flight intake.max-wait matching.max-slots
   outbox.retry.max-attempts outbox.retry.max-delay tenants.max-live-instances tenants.max-messages-per-minute
   tenants.max-waiting-fetches`

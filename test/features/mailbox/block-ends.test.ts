@@ -77,7 +77,7 @@ ${more}`;
   };
 }
 
-const ENDINGS = {
+const ENDINGS: Record<string, [steps: string[], laterCalls: string[], handlers?: string]> = {
   'their last step': [[block(WORK), AFTER], ['after']],
   break: [[`{ repeat: { while: =true }, steps: [${block(`${WORK}, { break: null }`)}] }`, AFTER], ['after']],
   next: [[`{ repeat: { at-most: 1 }, steps: [${block(`${WORK}, { next: null }`)}] }`, AFTER], ['after']],
@@ -226,6 +226,8 @@ test('the preview of a resume lists the timers that are due on the clock of the 
   );
 });
 
+const assertLate = ({ code }) => assert.equal(code, 'SUTRA.INBOUND.NOT_CORRELATED');
+
 /** Lists the calls that a story must lead to, as if each handler took no time. `price` lets a slow handler finish. */
 function expectedCalls(story: readonly string[]): readonly string[] {
   const calls: string[] = [];
@@ -248,8 +250,7 @@ test('however slow its handlers are, a block takes its events in their order, an
     await cart.beginAgain();
     for (const [n, event] of [...story, 'work'].entries()) {
       if (event === 'time') await cart.engine.advance('PT4M');
-      else if (event === 'items' || event === 'stop')
-        await cart.send(event, { n }).catch(({ code }) => assert.equal(code, 'SUTRA.INBOUND.NOT_CORRELATED'));
+      else if (event === 'items' || event === 'stop') await cart.send(event, { n }).catch(assertLate);
       else if (isHeld(event)) await cart.finish(event);
     }
     assert.deepEqual(await cart.callsAtEnd(), expectedCalls(story));

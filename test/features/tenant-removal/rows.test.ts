@@ -193,6 +193,8 @@ for (const target of postgresqlOnly()) {
           `CREATE TRIGGER note_deleted AFTER DELETE ON ${table} FOR EACH ROW EXECUTE FUNCTION note_deleted()`,
         );
       const locker = await database.knex.transaction();
+      // The engine's connections lose an idle transaction, and on a slow machine this one would lose its lock.
+      await locker.raw('SET LOCAL idle_in_transaction_session_timeout = 0');
       await locker.raw('SELECT FROM history WHERE instance_id = ? AND turn = 11000 FOR UPDATE', [long]);
       let operationId;
       try {
