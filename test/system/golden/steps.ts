@@ -1,5 +1,6 @@
 /** What happens to a golden instance, in words that stay the same from version to version. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { firingOf } from '../../engine/core/firing.ts';
 import type { Instance } from '../../engine/core/instance.ts';
 
 export type Step =
@@ -17,13 +18,10 @@ export type Step =
   | readonly [verb: 'finish', adHocId: string]
   | readonly [verb: 'retry'];
 
-/** The stories fire timers in any order, but only an operator can fire one while an older one is open. */
 export function fire(instance: Instance, waitId: number): Instance {
-  const timers = instance.allWaits.filter((wait) => wait.kind === 'timer');
-  const dueAtMs = timers.find(({ id }) => id === waitId)?.dueAtMs ?? instance.nowMs;
-  instance.nowMs = Math.max(instance.nowMs, dueAtMs);
-  const hasOlder = timers.some((timer) => timer.dueAtMs < dueAtMs);
-  return instance.mustAdvance({ kind: hasOlder ? 'fireTimer' : 'timer', waitId });
+  const wait = instance.allWaits.find(({ id }) => id === waitId);
+  if (wait?.kind === 'timer') instance.nowMs = Math.max(instance.nowMs, wait.dueAtMs);
+  return instance.mustAdvance(firingOf(instance.allWaits, waitId));
 }
 
 export function takeStep(instance: Instance, step: Step): void {

@@ -17,6 +17,7 @@ import { rewritePackage } from '../../../engine/store/upgrades/rewrite-packages.
 import { filesOf } from '../../definitions/notations/flows/oracle/engine-run.ts';
 import { generateFlow } from '../../definitions/notations/flows/oracle/generate.ts';
 import { allIn } from '../../definitions/notations/flows/oracle/steps.ts';
+import { firingOf } from '../../engine/core/firing.ts';
 import { DEPLOYMENT_ID, directory, inbound, INSTANCE_ID, START_MS } from '../../engine/core/instance.ts';
 import { contentsOf } from '../../engine/core/invariants.ts';
 import { recordEvidence } from '../../support/evidence.ts';
@@ -107,7 +108,7 @@ class Run {
     const waits = contentsOf(this.snapshot).waits.toSorted((one, other) => one.id - other.id);
     if (waits.length === 0) return null;
     const { kind, id, tokenId, elementId, channel, idempotencyKey: key = null } = random.pick(waits);
-    if (kind === 'timer') return { kind, waitId: id };
+    if (kind === 'timer') return firingOf(waits, id);
     if (kind === 'message') return { kind, channel, key, aliases: [], isAddressed: true, message };
     if (kind !== 'call') return { kind: 'completeUserTask', tokenId, variables: { note: 1 } };
     return !elementId.startsWith('sure') && random.chance(0.1)

@@ -29,6 +29,19 @@ remedy(
   calls((p) => start(p).fire('t').fire('t'), 'a b b'),
 );
 remedy(
+  'which follows its variables',
+  {
+    'flows/p.yaml': `variables: { grace: { shared: true } }
+steps:
+  - set: { grace: '=duration("PT1H")' }
+  - parallel:
+      - [{ id: t, wait: { timer: { after: =grace } } }, { call: b }]
+      - [{ call: a }, { id: longer, set: { grace: '=duration("PT3H")' } }]`,
+  },
+  ['after: =grace', 'at: =now() + grace'],
+  (p) => assert.equal(start(p).answer('call-a').wait('timer', 't').dueAtMs - p.nowMs, 3 * 3_600_000),
+);
+remedy(
   'inside a repeat',
   flow('{ wait: { timer: R2/PT1H } }, { call: a }'),
   [/\{ wait.*a \}/, '{ repeat: { at-most: 2 }, steps: [{ wait: { timer: PT1H } }, { call: a }] }'],

@@ -3,6 +3,7 @@ import { Document, isSeq, visit } from 'yaml';
 import { bpmnToFlows, flowToBpmn } from '../../../../../definitions/package/compile/convert.ts';
 import { compilePackage } from '../../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
+import { firingOf } from '../../../../engine/core/firing.ts';
 import {
   DEPLOYMENT_ID,
   directory,
@@ -235,8 +236,7 @@ export class EngineRun {
         if (kind === 'call') return { label: this.#calls.get(wait.idempotencyKey), stimulusOf: report(wait) };
         const items = Object.values(itemsAt(tokens.find(({ id }) => id === tokenId)?.scopeId));
         const place = `${elementId} ${JSON.stringify(items)}`;
-        if (kind === 'timer')
-          return { label: `timer ${place}`, stimulusOf: () => ({ kind: 'timer', waitId: wait.id }) };
+        if (kind === 'timer') return { label: `timer ${place}`, stimulusOf: () => firingOf(waits, wait.id) };
         const stimulusOf = ({ result }) =>
           kind === 'message'
             ? { kind, channel, key: null, aliases: [], isAddressed: true, message: inbound(result) }
