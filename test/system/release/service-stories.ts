@@ -176,6 +176,7 @@ services:
   },
   {
     name: 'buffered',
+    queuesMessage: true,
     steps: `
   - start: orders
     variable: order

@@ -23,6 +23,8 @@ export interface Story {
   readonly files?: Readonly<Record<string, string>>;
   /** Its instance moves by itself as soon as a later engine starts, so it cannot be compared with what the release showed. */
   readonly movesByItself?: true;
+  /** The instance queues its buffered message after the upgrade, which is a turn that moves no token. */
+  readonly queuesMessage?: true;
   /** The peer answers the later build with this status from its start, before `finish` could set one. Default: 200. */
   readonly laterPeerStatus?: number;
   /** Its package has secrets, so only a revealer sees the data of an instance from before format 9. */

@@ -140,6 +140,10 @@ for (const release of releases) {
             // Whether a lock has run out depends on the date.
             const { openTasks: _, ...lasting } = instance;
             if (isWithheld && 'hiddenVariables' in lasting) lasting.hiddenVariables = [];
+            if (story.queuesMessage) {
+              delete lasting.turn;
+              delete lasting.updatedAt;
+            }
             assert.deepEqual(cutTo(lasting, await read()), lasting);
           }
 
