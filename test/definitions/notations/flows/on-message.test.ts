@@ -65,8 +65,15 @@ for (const [title, block] of Object.entries(BLOCKS)) {
       assert.equal(instance.status, 'completed');
     });
 
-    test('an end among the steps interrupts a handler that runs', () => {
+    test('an end among the steps waits for a handler that runs', () => {
       const instance = running([call('work'), { end: 'done' }], [beside('note', [call('store')])]);
+      assert.equal(instance.deliver('note').answer('work').status, 'running');
+      assert.equal(instance.answer('store').status, 'completed');
+    });
+
+    test('an end beside another running branch interrupts a handler that runs', () => {
+      const branches = { parallel: [[call('work'), { end: 'done' }], [call('other')]] };
+      const instance = running([branches], [beside('note', [call('store')])]);
       assert.equal(instance.deliver('note').answer('work').status, 'completed');
     });
 
