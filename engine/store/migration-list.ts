@@ -113,6 +113,7 @@ import * as senderMarks from './migrations/0110-sender-marks.ts';
 import * as recordMarks from './migrations/0111-record-marks.ts';
 import * as pausedInstances from './migrations/0112-paused-instances.ts';
 import * as mailboxes from './migrations/0113-mailboxes.ts';
+import * as searchableValues from './migrations/0114-searchable-values.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -251,4 +252,5 @@ export const migrations: readonly Migration[] = [
   recordMarks,
   pausedInstances,
   mailboxes,
+  searchableValues,
 ];

@@ -304,6 +304,7 @@ export const tables = {
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
     tenancy: 'with-owner',
   },
+  searchable_value: { owned: { column: 'instance_id' }, tenancy: 'with-owner' },
   instance_call: { owned: { column: 'instance_id' }, tenancy: 'with-owner' },
   called_instance: { owned: { column: 'instance_id' }, scope: 'module', tenancy: 'with-owner' },
   history_end: { owned: { column: 'instance_id', mayOutlive: true }, tenancy: STAYS.ofDeleted },

@@ -101,6 +101,7 @@ export const DELETE_INSTANCES = {
   text: `
 WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dropValues('WHERE instance_id = ANY($1::uuid[])')},
 terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
+searchable AS (DELETE FROM searchable_value WHERE instance_id = ANY($1::uuid[])),
 requests AS (DELETE FROM start_request WHERE instance_id = ANY($1::uuid[])),
 events AS (UPDATE instance_event SET gone_at = now() WHERE instance_id = ANY($1::uuid[])),
 digests AS (${clearSecretDigests('$1::uuid[]')}),

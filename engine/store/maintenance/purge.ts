@@ -174,6 +174,9 @@ const afterInstances = (
 ),${dropValues('WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))')}, terms AS (
   DELETE FROM instance_term
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), searchable AS (
+  DELETE FROM searchable_value
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), requests AS (
   DELETE FROM start_request
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))

@@ -122,6 +122,14 @@ const TABLES: Record<string, Record<string, string>> = {
   instance_part: { instance_id: 'id', part_id: '1', is_open: 'true', data: EMPTY, where: 'is_live' },
   instance_value: { instance_id: 'id', id: 'key', data: EMPTY, where: 'is_live' },
   instance_term: { instance_id: 'id', id: 'who', tenant: 'who', data: EMPTY, where: 'i % 3 = 0' },
+  searchable_value: {
+    instance_id: 'id',
+    ordinal: '0',
+    path: 'who',
+    tenant: 'who',
+    number_value: 'i',
+    where: 'i % 3 = 0',
+  },
   incident_notice: { ...OWNER, id: 'id', incident: EMPTY, where: 'is_live' },
   start_request: { id: 'id', instance_id: 'id', owner: 'who', data: EMPTY, where: 'i % 3 = 0' },
   instance_subject: {

@@ -25,7 +25,7 @@ const READABLE = {
   data_record: 'store key secrets',
   dead_letter: 'message_key signal_name',
   deployment:
-    'searchable retention store_tables versions summary summary_release checked_files rewrites known_timers stopped_timers refused_ids',
+    'searchable plain_paths retention store_tables versions summary summary_release checked_files rewrites known_timers stopped_timers refused_ids',
   deployment_file: 'path content',
   runnable_file: 'path content',
   encryption: 'needed writable retired',
@@ -51,6 +51,7 @@ const READABLE = {
   replica: 'host release',
   run_channel: 'files',
   run_step: 'after_status terms key_channel input_hash asked_time debounce_key replaced_by previous',
+  searchable_value: 'path text_value',
   send_grant: 'role_name',
   send_queue: 'headers body',
   schedule: 'cron time_zone overlap terms',
