@@ -1,5 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
-import { parseDuration } from '../base/iso8601.ts';
+import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DatabaseReport, Migration, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
@@ -162,6 +162,26 @@ function formatHealth({ health }: DatabaseReport): string[] {
   ];
 }
 
+const DAY_SECONDS = 86_400;
+
+const formatBytes = (bytes: number): string => `${(bytes / 2 ** 20).toFixed(1)} MiB`;
+
+function formatStored({ health, retentionMs }: DatabaseReport): string[] {
+  if (health === null) return [];
+  const { bytes, instanceCount, oldestEndSeconds } = health.stored;
+  const days = Math.floor((oldestEndSeconds ?? 0) / DAY_SECONDS);
+  const growth =
+    days === 0 ? '' : `, or ${formatBytes(bytes / days)} for each of the ${days} days since the oldest ended`;
+  const kept =
+    retentionMs === null
+      ? 'for ever (sutra.instance.retention is not set)'
+      : `for ${formatDuration(retentionMs)}`;
+  return [
+    `stored    ${formatBytes(bytes)} with about ${Math.round(instanceCount)} instances${growth}`,
+    `retention Ended instances are kept ${kept}, unless their package says otherwise`,
+  ];
+}
+
 function formatGuards({ split, missingGuards = [], restoredGuards = [] }: DatabaseReport): string[] {
   return [
     ...(split === undefined
@@ -203,6 +223,7 @@ function format(report: DatabaseReport): string {
     ...formatGuards(report),
     ...formatKeys(report),
     ...formatHealth(report),
+    ...formatStored(report),
     ...formatVersions(report),
     ...report.laggingSequences.map(
       ({ sequence, remedy }) => `sequence  ${sequence} is behind its table. As its owner, run: ${remedy}`,

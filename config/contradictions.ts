@@ -54,11 +54,16 @@ export const contradictions: readonly Contradiction[] = [
   {
     keys: ['sutra.instance.retention', 'sutra.history.retention'],
     check: ({ 'sutra.instance.retention': instance, 'sutra.history.retention': history }) =>
-      history !== null && history < instance
+      history !== null && instance !== null && history < instance
         ? `sutra.history.retention ${formatDuration(history)} is less than sutra.instance.retention ` +
           `${formatDuration(instance)}: an instance would be shown without what happened to it`
         : null,
   },
+  needs(
+    'sutra.history.retention',
+    'sutra.instance.retention',
+    'a history stays as long as its instance, which is then for ever',
+  ),
   needs('sutra.http.tls.cert-file', 'sutra.http.tls.key-file', 'a certificate needs its key'),
   needs('sutra.http.tls.key-file', 'sutra.http.tls.cert-file', 'a key needs its certificate'),
   needs(

@@ -39,6 +39,12 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
   },
   {
     kind: 'setting',
+    name: 'sutra.compat.history-time-to-live',
+    values: ['true'],
+    reason: 'The `historyTimeToLive` of an uploaded model is always the retention of its process.',
+  },
+  {
+    kind: 'setting',
     name: 'sutra.ceilings.enforce',
     values: ['true'],
     reason: 'Every request over a ceiling is refused, so raise a ceiling that your programs must exceed.',

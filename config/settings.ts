@@ -7,7 +7,7 @@ type Rows = typeof settingRows;
 
 type ValueOf<Key extends SettingKey> = Rows[Key] extends { convert: (parsed: never) => infer Value }
   ? Value
-  : Rows[Key] extends { enablesGroup: true } | { defaultFrom: string }
+  : Rows[Key] extends { enablesGroup: true }
     ? NonNullable<SettingValues[Key]>
     : SettingValues[Key];
 
@@ -37,7 +37,7 @@ const rows = Object.entries<SettingRow>(settingRows);
 export function toSettings(values: Tree, ownReferences: readonly string[]): Settings {
   let settings: Tree = { packages: { ownReferences } };
   for (const [key, row] of rows) {
-    const parsed = values[key] ?? values[row.defaultFrom ?? key];
+    const parsed = values[key];
     settings = withField(settings, row, row.convert === undefined ? parsed : row.convert(parsed as never));
   }
   return deepFreeze(settings) as Settings;

@@ -61,6 +61,8 @@ export interface DatabaseReport {
   readonly backfills: readonly PendingBackfill[];
   /** This says what makes the database slower with time. It is null while migrations are pending. */
   readonly health: DatabaseHealth | null;
+  /** This is `sutra.instance.retention` in the settings of the command. Null keeps ended instances for ever. */
+  readonly retentionMs: number | null;
   readonly versions: LiveVersions | null;
   readonly laggingSequences: readonly LaggingSequence[];
   readonly missingGrants: readonly MissingGrant[];
@@ -90,7 +92,7 @@ export interface Migration {
  * @throws EngineError with the server's own reason
  */
 export async function administerDatabase(
-  { datasource, dataDir, log: logging }: Settings,
+  { datasource, dataDir, instance, log: logging }: Settings,
   migration: Migration | null,
 ): Promise<DatabaseReport> {
   // Opening the embedded database would create it.
@@ -128,6 +130,7 @@ export async function administerDatabase(
       replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
       backfills: isMigrated ? await listBackfills(database) : [],
       health: isMigrated ? await readDatabaseHealth(database) : null,
+      retentionMs: instance.retentionMs,
       versions: isMigrated ? await measureLiveVersions(database) : null,
       laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
       missingGrants: isMigrated ? await listMissingGrants(database) : [],

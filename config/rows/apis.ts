@@ -62,13 +62,6 @@ export const apiRows = {
     meaning:
       'In models that are uploaded through a Camunda API, Java classes, beans and scripts become tasks for workers, as with `unbound-tasks: external-task` in a package.',
   },
-  'sutra.compat.history-time-to-live': {
-    field: 'compat.usesTimeToLive',
-    kind: 'boolean',
-    default: 'false',
-    meaning:
-      'In models that are uploaded through a Camunda API from now on, `historyTimeToLive` is the retention of the process, as with `history-time-to-live: true` in a package.',
-  },
   'sutra.compat.ignore-listeners': {
     field: 'compat.ignoresListeners',
     kind: 'boolean',

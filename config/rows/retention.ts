@@ -9,24 +9,25 @@ export const retentionRows = {
     minMs: 1,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long the engine remembers the idempotency keys of messages and the receipts of completions. A message that is repeated later counts as new.',
+      'How long the engine remembers the idempotency keys of messages and the receipts of completions. A message that is repeated later counts as new, unless an instance that it has started still runs.',
   },
   'sutra.instance.retention': {
     field: 'instance.retentionMs',
     kind: 'duration',
-    default: 'P7D',
+    default: null,
     minMs: 0,
     maxMs: SPAN_MAX_MS,
-    meaning: 'How long a finished instance is kept. PT0S deletes it at completion.',
+    meaning:
+      'How long an ended instance is kept, unless its package says otherwise. PT0S deletes it at its end. Unset: [for ever](retention.md).',
   },
   'sutra.instance.max-retention': {
     field: 'instance.maxRetentionMs',
     kind: 'duration',
-    default: 'P365D',
+    default: null,
     minMs: 0,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'The longest [retention that a package may give a process](erasure.md#retention-for-each-process).',
+      'The longest [retention that a package may give a process](retention.md#for-each-process). Unset: any.',
   },
   'sutra.instance.retention-sweep-interval': {
     field: 'instance.retentionSweepIntervalMs',
@@ -64,14 +65,12 @@ export const retentionRows = {
   },
   'sutra.history.retention': {
     field: 'history.retentionMs',
-    defaultFrom: 'sutra.instance.retention',
     kind: 'duration',
     default: null,
     minMs: 0,
     maxMs: SPAN_MAX_MS,
     meaning:
-      'How long the history of a finished instance is kept, also after the instance itself has gone. Unset: as long ' +
-      'as the instance.',
+      'How long the history of an ended instance is kept, also after `sutra.instance.retention` has deleted the instance. Unset: as long as the instance.',
   },
   'sutra.history.max-payload-bytes': {
     field: 'history.maxPayloadBytes',

@@ -4,8 +4,6 @@ interface RowBase {
   readonly field: string;
   /** Turns the parsed value into the field's value, where the two differ. */
   readonly convert?: (parsed: never) => unknown;
-  /** The field takes the value of this other key while its own key is unset. */
-  readonly defaultFrom?: string;
   /** The field's whole group, such as `http.tls`, is null while this key is unset. */
   readonly enablesGroup?: true;
   /** The default is written as an operator would write it. If it is null, the setting is unset unless configured. */

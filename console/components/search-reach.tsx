@@ -11,12 +11,10 @@ type Reach = (kept: (name: keyof Retention) => string, filter: Query) => string;
 /** The other lists lose no rows with time. */
 const REACH: Readonly<Record<string, Reach>> = {
   '/sutra/instances': (kept) =>
-    `An instance is kept for ${kept('instanceMs')} after its end, unless its process has a retention of its own. Its correlation keys end with it.`,
-  '/sutra/user-tasks': (kept, { completed, completedBy, value }) => {
+    `An ended instance is kept for ${kept('instanceMs')}, unless its process has a retention of its own. Its correlation keys end with it.`,
+  '/sutra/user-tasks': (kept, { completed, completedBy }) => {
     if (String(completed) !== 'true' && !completedBy) return 'This list has only open tasks, however old.';
-    return value
-      ? `A value is found only while its case is kept, which is usually for ${kept('instanceMs')} after its end.`
-      : `A completed task is kept for ${kept('instanceMs')}, or as long as its case.`;
+    return `A completed task is kept as long as its case. An ended case is usually kept for ${kept('instanceMs')}.`;
   },
   '/sutra/runs': (kept) =>
     `A run is kept for ${kept('runMs')} after it has succeeded, and a cancelled or unfinished one for ${kept('idleRunMs')} after its last change. A run with an open incident stays.`,
@@ -45,6 +43,10 @@ const TEXT_FILTERS = new Set(
   ),
 );
 
+function periodOf(retentionMs: number | null): string {
+  return retentionMs === null ? 'ever' : formatPeriod(retentionMs);
+}
+
 export function SearchReach({ url, filter = {} }: { url: string; filter?: Query }) {
   // The person's own filters are in the address, unlike those that the page sets.
   const given = Object.keys(query()).filter((name) => filter[name] && name !== 'order');
@@ -57,7 +59,7 @@ export function SearchReach({ url, filter = {} }: { url: string; filter?: Query 
     given.some((name) => TEXT_FILTERS.has(name) && !(name in OWN_RULES)) &&
       `${ownRules.length > 0 ? 'In the other fields, only' : 'Only'} whole values match, with the same capitals.`,
     GROUPED_NUMBER.test(String(filter['value'])) && 'Write a number as in 1234.5, without separators.',
-    retention && reach?.((name) => formatPeriod(retention[name]), filter),
+    retention && reach?.((name) => periodOf(retention[name]), filter),
   ];
   return <small class="search-reach">{sentences.filter(Boolean).join(' ')}</small>;
 }

@@ -355,6 +355,7 @@ async function carry(
   const writing = writeBatch(transaction, applied, settled, {
     time: state.time,
     models: state.models,
+    live: options.liveDeployments(),
     outboxRowOf: options.outboxRowOf,
     sinks: options.sinks(),
     parkings,

@@ -12,6 +12,7 @@ import { isHold } from '../deployments/hold/holds.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import { rekeyedNote } from '../store/buffer/messages.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
+import { siblingNotes } from '../store/instances/start-keys.ts';
 import { submissionNote } from '../store/instances/submissions.ts';
 import { itemText, type SettledItem } from '../store/operations/items.ts';
 import type { Receipt } from '../store/tasks/receipts.ts';
@@ -252,7 +253,11 @@ export class Triage {
       const dedup = this.#dedupOf(turn);
       if (result.kind === 'duplicate') return { ...result, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
-      if (dedup !== null && recordedFor !== undefined) recordKey(inbox, dedup, turn, recordedFor);
+      if (dedup !== null && recordedFor !== undefined) {
+        recordKey(inbox, dedup, turn, recordedFor);
+        if (turn.isBroadcast)
+          inbox.push(...siblingNotes(recordedFor, startedBeside(result.instanceIds, applied)));
+      }
       const instances = instancesOf(result.instanceIds, applied);
       if (settles?.kind === 'item') items.push(...instances.map((after) => settledItem(settles, after)));
       const { callId } = result;
@@ -287,6 +292,10 @@ function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instance
   const stored = turn.settles?.kind === 'buffered' ? turn.buffer?.message : undefined;
   if (stored?.dedupKey && stored.dedupKey !== key.dedupKey)
     inbox.push(inboxRowOf(rekeyedNote(stored), instanceId));
+}
+
+function startedBeside([, ...otherIds]: readonly string[], { works }: Applied): string[] {
+  return otherIds.filter((id) => works.get(id)?.isNew === true);
 }
 
 function inboxRowOf(

@@ -20,7 +20,7 @@ type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer' | 'instance'>
 /** Returns the ceilings against which a new package is checked. They follow a reload of the settings. */
 export function packageCeilings({ externalTask, buffer, instance }: Ceilings): TaskCeilings {
   return {
-    maxRetentionMs: instance.maxRetentionMs,
+    maxRetentionMs: instance.maxRetentionMs ?? undefined,
     get maxLockDurationMs() {
       return externalTask.maxLockDurationMs;
     },
@@ -78,7 +78,7 @@ export class CeilingCheck {
         });
       const { maxRetentionMs } = this.#settings.instance;
       for (const [processId, retentionMs] of model.retention ?? []) {
-        if (retentionMs <= maxRetentionMs) continue;
+        if (maxRetentionMs === null || retentionMs <= maxRetentionMs) continue;
         const message = `the retention of ${processId} is ${formatDuration(retentionMs)}, over sutra.instance.max-retention; ${formatDuration(maxRetentionMs)} applies instead`;
         this.#log.warn('retention-over-ceiling', { deploymentId, ...model.identity, processId, message });
       }

@@ -44,6 +44,7 @@ import {
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import { requireCurrent } from '../store/format/format.ts';
+import { recordRetentions } from '../store/maintenance/retentions.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { changedMeanings, requireAccepted } from './acceptance.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
@@ -136,6 +137,7 @@ export class Deployer {
     const active = await activeBeside(registry, model);
     const alongside: Alongside = async (connection) => {
       await recordContracts(connection, model, active);
+      await recordRetentions(connection, model);
       warnings.push(...(await applyServices(connection, model, services)));
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {

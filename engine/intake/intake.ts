@@ -171,7 +171,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       outboxRowOf: this.outboxRowOf,
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
-      keepsHistory: options.settings.history.retentionMs > 0,
+      keepsHistory: (options.settings.history.retentionMs ?? 0) > 0,
       isPacked: options.settings.instance.isPacked,
       maxAuditBytes: options.settings.history.maxPayloadBytes,
       largeValues: new LargeValues(),

@@ -68,6 +68,9 @@ export class HealthWatch {
     this.reading.gauge(meter, 'sutra_database_dead_rows', ({ deadRows }) =>
       deadRows.map(({ table, count }) => ({ labels: { table }, value: count })),
     );
+    this.reading.gauge(meter, 'sutra_database_stored_bytes', ({ stored }) => [
+      { labels: {}, value: stored.bytes },
+    ]);
     this.reading.gauge(meter, 'sutra_purge_lag_seconds', ({ purges }) =>
       purges.map(({ table, lagSeconds }) => ({ labels: { table }, value: lagSeconds })),
     );

@@ -4,17 +4,14 @@
  * The only index is by the time of the end, and most old rows in it may be kept for much longer. So there is one walk through
  * the index for each distinct retention, and each goes on where it stopped in the sweep before.
  *
+ * P0 An instance has the longer of two retentions: that of its version, and that of the version that was last active.
  * P1 A walk deletes the rows that it passes whose retention is not longer than its own.
  * P2 It stays behind a row that it could not delete, and `LAG_MS` behind the clock, where commits may still add rows.
  */
 import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import {
-  listEndedInstances,
-  listOwnRetentions,
-  purgeChosenInstances,
-  type EndedInstance,
-} from '../store/maintenance/purge.ts';
+import { listEndedInstances, purgeChosenInstances, type EndedInstance } from '../store/maintenance/purge.ts';
+import { listStatedRetentions, type StatedRetention } from '../store/maintenance/retentions.ts';
 import type { Sweep, SweptRows } from './sweep.ts';
 
 /** The saved position stays this far behind the clock, which is much longer than a turn's transaction lasts. */
@@ -27,8 +24,10 @@ export class ProcessRetention {
   readonly #settings: Pick<Settings, 'instance' | 'inbox'>;
   /** This maps each retention to the time of the last end that its walk has passed. */
   readonly #positions = new Map<number, string>();
-  /** This maps a deployment and process to the retention that its package gives it. */
+  /** This maps a deployment and process to its retention, if a package states one. Infinity is for ever. */
   #own = new Map<string, number>();
+  /** Both versions state the retention of these, so `sutra.history.retention` has no part in it. */
+  #withHistory = new Set<string>();
 
   constructor(runner: StatementRunner, settings: Pick<Settings, 'instance' | 'inbox'>) {
     this.#runner = runner;
@@ -37,17 +36,33 @@ export class ProcessRetention {
 
   /** Loads the processes' own retentions before a sweep, and returns false if there are none. */
   async load(): Promise<boolean> {
-    const { maxRetentionMs } = this.#settings.instance;
-    const rows = await listOwnRetentions(this.#runner);
-    this.#own = new Map(rows.map((row) => [processText(row), Math.min(row.retentionMs, maxRetentionMs)]));
+    const rows = await listStatedRetentions(this.#runner);
+    const own = new Map(rows.map((row) => [processText(row), this.#retentionOf(row)]));
+    const defaultMs = this.#settings.instance.retentionMs ?? Infinity;
+    const isShorter = (text: string): boolean =>
+      (own.get(text) ?? defaultMs) < (this.#own.get(text) ?? defaultMs);
+    // The walks have passed rows that are due now.
+    if ([...own.keys(), ...this.#own.keys()].some(isShorter)) this.#positions.clear();
+    this.#own = own;
+    this.#withHistory = new Set(
+      rows.filter((row) => row.ownMs !== null && row.latestMs !== null).map(processText),
+    );
     return rows.length > 0;
+  }
+
+  /** A version that states nothing has the setting. Without the setting, only the latest version can choose "for ever" (P0). */
+  #retentionOf({ ownMs, latestMs }: StatedRetention): number {
+    const { retentionMs, maxRetentionMs } = this.#settings.instance;
+    const allowed = (statedMs: number | null): number | null =>
+      statedMs === null ? retentionMs : Math.min(statedMs, maxRetentionMs ?? Infinity);
+    return Math.max(allowed(ownMs) ?? 0, allowed(latestMs) ?? Infinity);
   }
 
   /** The first transaction deletes at most `limit` instances. */
   async purge(sweep: Sweep, limit: number, stopping: AbortSignal): Promise<void> {
-    const { retentionMs: defaultMs } = this.#settings.instance;
+    const defaultMs = this.#settings.instance.retentionMs ?? Infinity;
     const beganAt = performance.now();
-    for (const retentionMs of new Set([defaultMs, ...this.#own.values()])) {
+    for (const retentionMs of new Set([defaultMs, ...this.#own.values()].filter(Number.isFinite))) {
       let isClean = true;
       for (let after = this.#positions.get(retentionMs) ?? '-infinity'; !stopping.aborted;) {
         const ageMs = retentionMs + performance.now() - beganAt;
@@ -75,7 +90,7 @@ export class ProcessRetention {
         const { deleted } = await purgeChosenInstances(
           runner,
           chosen.map((row) => row.id),
-          chosen.filter((row) => this.#own.has(processText(row))).map((row) => row.id),
+          chosen.filter((row) => this.#withHistory.has(processText(row))).map((row) => row.id),
           this.#settings.inbox.retentionMs,
         );
         const hasMore = offset + count < due.length;

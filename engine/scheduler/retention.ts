@@ -111,6 +111,9 @@ export class Retention implements Service {
   async sweep(): Promise<Readonly<Record<string, number>>> {
     const { database, settings, log } = this.#options;
     const sweep = new Sweep(database, log, this.#stopping.signal);
+    // A purge that the settings leave out must not seem to fall behind.
+    if (settings.instance.retentionMs === null)
+      for (const table of ['instance', 'ended_user_task']) await sweep.noteProgress(table, performance.now());
     await this.#purgeInstances(sweep);
     for (const rows of rowsAfterInstances(settings, this.#idleRuns)) await sweep.purge(rows);
     await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
@@ -143,6 +146,7 @@ export class Retention implements Service {
       await this.#ofProcesses.purge(sweep, INSTANCE_BATCH, this.#stopping.signal);
       return;
     }
+    if (instance.retentionMs === null) return;
     const purge: Purge = (runner, retentionMs, limit, range) =>
       purgeInstances(runner, retentionMs, limit, range, inbox.retentionMs);
     await sweep.purge(rowsOf('instances', 'instance', purge, instance.retentionMs, INSTANCE_BATCH));
@@ -158,7 +162,7 @@ function rowsAfterInstances(
     rowsOf('taskValues', 'task_value', purgeTaskValues, 0, INSTANCE_BATCH),
     rowsOf('runRows', 'run', purgeEndedRuns, run.retentionMs),
     idleRuns.rows(run.idleRetentionMs, ROW_BATCH),
-    rowsOf('historyRows', 'history', purgeHistory, history.retentionMs),
+    rowsOf('historyRows', 'history', purgeHistory, history.retentionMs ?? 0),
     rowsOf('historyRows', 'instance_event', purgeEvents, LAST_EVENTS_RETENTION_MS),
     rowsOf('inboxRows', 'inbox', purgeInbox, inbox.retentionMs),
     rowsOf('inboxRows', 'erased_key', purgeErasedKeys, inbox.retentionMs),
@@ -166,8 +170,10 @@ function rowsAfterInstances(
     rowsOf('receipts', 'receipt', purgeReceipts, inbox.retentionMs),
     rowsOf('receipts', 'task_attempt', purgeAttempts, inbox.retentionMs),
     rowsOf('blocks', 'policy_block', purgeBlocks, inbox.retentionMs),
-    rowsOf('incidents', 'incident', purgeIncidents, instance.retentionMs),
-    rowsOf('endedUserTasks', 'ended_user_task', purgeEndedUserTasks, instance.retentionMs),
+    rowsOf('incidents', 'incident', purgeIncidents, instance.retentionMs ?? run.retentionMs),
+    ...(instance.retentionMs === null
+      ? []
+      : [rowsOf('endedUserTasks', 'ended_user_task', purgeEndedUserTasks, instance.retentionMs)]),
     rowsOf('camundaKeys', 'camunda_key', purgeCamundaKeys, inbox.retentionMs),
     rowsOf('auditEntries', 'audit_entry', purgeAuditEntries, audit.retentionMs),
     rowsOf('auditLinks', 'audit_link', purgeAuditLinks, 0),

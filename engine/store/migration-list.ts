@@ -114,6 +114,7 @@ import * as recordMarks from './migrations/0111-record-marks.ts';
 import * as pausedInstances from './migrations/0112-paused-instances.ts';
 import * as mailboxes from './migrations/0113-mailboxes.ts';
 import * as searchableValues from './migrations/0114-searchable-values.ts';
+import * as processRetentions from './migrations/0115-process-retentions.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -253,4 +254,5 @@ export const migrations: readonly Migration[] = [
   pausedInstances,
   mailboxes,
   searchableValues,
+  processRetentions,
 ];

@@ -374,6 +374,11 @@ export const metricTable = {
     help: "PostgreSQL's estimate of the dead rows in each table that turns and claims change.",
     labels: ['table'],
   },
+  sutra_database_stored_bytes: {
+    kind: 'gauge',
+    help: "The size of the engine's tables and indexes. Without a [retention](retention.md), it grows with every instance.",
+    labels: [],
+  },
   sutra_purge_lag_seconds: {
     kind: 'gauge',
     help: 'Rows that expired longer ago than this have been deleted. It normally stays below `sutra.instance.retention-sweep-interval`.',

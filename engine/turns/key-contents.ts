@@ -220,7 +220,7 @@ export class KeyContents {
         .flatMap((input) => inputUses[input] ?? [])
         .map((use) => hiddenInputOf(use, moduleSecretsOf(live, model).names(use.hasCallers), secretCopies))
         .filter(({ sensitive, transient }) => sensitive.length + transient.length > 0);
-      const keptMs = Math.min(settings.instance.retentionMs, ...(retention?.values() ?? []));
+      const keptMs = Math.min(settings.instance.retentionMs ?? Infinity, ...(retention?.values() ?? []));
       return keptMs < settings.inbox.retentionMs
         ? found.map((each) => ({ ...each, overwritten: 'all' }))
         : found;

@@ -6,6 +6,12 @@ export function operatorLimitsOf({
   externalTask,
   codec,
   buffer,
+  instance,
 }: Settings): NonNullable<LintOptions['operator']> {
-  return { ...externalTask, ...codec, maxBufferMs: buffer.maxDurationMs };
+  return {
+    ...externalTask,
+    ...codec,
+    maxBufferMs: buffer.maxDurationMs,
+    hasRetention: instance.retentionMs !== null,
+  };
 }

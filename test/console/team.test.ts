@@ -58,9 +58,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await button('Apply').click();
       await see('Only whole values match, with the same capitals. This list has only open tasks');
       await go('tasks?show=completed&title=nothing');
-      await see('Any part of a title matches. A completed task is kept for 7 days');
+      await see('Any part of a title matches. A completed task is kept as long as its case');
       await go('instances?value=eve');
-      await see(/Only whole values match.* An instance is kept for 7 days/);
+      await see(/Only whole values match.* An ended instance is kept for ever/);
       await close();
     });
 

@@ -963,7 +963,7 @@ export type RerunAnswer = {
 };
 
 export type Retention = {
-  instanceMs: number;
+  instanceMs: number | null;
   runMs: number;
   idleRunMs: number;
   operationMs: number;

@@ -235,6 +235,10 @@ export const lintCodes = {
     'A channel has a `buffer`, but no wait takes an early message from it, so nothing is ever buffered.',
     'Put `buffer` on the channel that the instances wait on, or remove it.',
   ),
+  'SUTRA.LINT.RETENTION_MISSING': mistake(
+    'A process has a `subject-key` or a sensitive variable, and no retention, so its ended instances keep that data for ever.',
+    'Give the process a `retention` in `package.yaml`. If the engine has `sutra.instance.retention`, lint with its `--config`.',
+  ),
   'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': mistake(
     'A setting or a reply is accepted, but has no effect where it stands.',
     'Remove it, or move it to the place that the finding names.',

@@ -48,6 +48,7 @@ import { checkCalledCompensation, checkCompensation } from './idle-compensation.
 import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './lint-check.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
+import { checkMissingRetentions } from './missing-retentions.ts';
 import { checkSchemaReferences } from './schema-references.ts';
 import { checkStaleTimers } from './stale-timers.ts';
 import { checkTransientVariables } from './transient-variables.ts';
@@ -113,6 +114,7 @@ const packageChecks: readonly LintCheck[] = [
   checkMissingInputs,
   checkSplitFlows,
   checkSchemaReferences,
+  checkMissingRetentions,
 ];
 
 /** Runs the checks that need nothing else of the package. The findings are not sorted. */

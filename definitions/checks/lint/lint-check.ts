@@ -17,6 +17,8 @@ export interface OperatorLimits {
   readonly maxRetryTimeoutMs: number;
   readonly maxPayloadBytes: number;
   readonly maxBufferMs?: number;
+  /** The operator has set `sutra.instance.retention`. */
+  readonly hasRetention?: boolean;
 }
 
 export interface LintContext {

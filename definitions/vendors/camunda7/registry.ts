@@ -235,7 +235,7 @@ export const camunda7: DialectRegistry = {
       'accepted',
       'process',
       'historyTimeToLive',
-      'the retention of the process, with `history-time-to-live: true` in `package.yaml`',
+      'the retention of the process in an upload, or with `history-time-to-live: true` in `package.yaml`',
     ),
     ...rows('attribute', 'accepted', 'process', 'historyLevel', HISTORY),
     ...rows(

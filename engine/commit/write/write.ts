@@ -5,6 +5,8 @@
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
+import { hasLiveRetention } from '../../deployments/kept-processes.ts';
+import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking } from '../../ports/transport.ts';
 import { deleteWaiting } from '../../store/buffer/waiting.ts';
@@ -95,6 +97,7 @@ export interface SettledRows {
 export interface WriteOptions {
   readonly time: TurnTime;
   readonly models: ReadonlyMap<string, PackageModel>;
+  readonly live: readonly LiveDeployment[];
   readonly outboxRowOf: OutboxRowOf;
   readonly sinks: DirectSinks;
   /** Collects the writes of transactional sinks. The caller must tell them how the transaction ended. */
@@ -253,8 +256,8 @@ function writeMain(
   options: WriteOptions,
 ): Promise<unknown>[] {
   const { dropsEnded, keepsHistory } = options;
-  const gone = dropsEnded ? works.filter((work) => isDropped(work, options.models)) : [];
-  const kept = gone.length === 0 ? works : works.filter((work) => !isDropped(work, options.models));
+  const gone = dropsEnded ? works.filter((work) => isDropped(work, options)) : [];
+  const kept = gone.length === 0 ? works : works.filter((work) => !isDropped(work, options));
   const replies = repliesByKey(works);
   const rows: TurnWrites = {
     inserts,
@@ -295,15 +298,14 @@ function writeDrops(
   options: WriteOptions,
 ): Promise<unknown>[] {
   if (!options.dropsEnded) return [];
-  const ids = works
-    .filter((work) => !work.isNew && isDropped(work, options.models))
-    .map((work) => work.origin.id);
+  const ids = works.filter((work) => !work.isNew && isDropped(work, options)).map((work) => work.origin.id);
   return ids.length === 0 ? [] : [deleteInstances(runner, ids, options.keepsHistory)];
 }
 
 /** Tells whether the commit deletes the instance, provided that `dropsEnded` is set. */
-function isDropped({ hasEnded, origin }: InstanceWork, models: WriteOptions['models']): boolean {
-  return hasEnded && models.get(origin.deploymentId)?.retention?.has(origin.processId) !== true;
+function isDropped({ hasEnded, origin }: InstanceWork, { models, live }: WriteOptions): boolean {
+  if (!hasEnded || models.get(origin.deploymentId)?.retention?.has(origin.processId) === true) return false;
+  return !hasLiveRetention(live, origin);
 }
 
 /** `writtenBy` is filled in later, because the transaction's id comes with the database's answer. */
@@ -325,10 +327,8 @@ interface InstanceRows {
   values: Map<string, StoredValues> | null;
 }
 
-function instanceRowsOf(
-  works: readonly InstanceWork[],
-  { largeValues, valueIds, models, dropsEnded, isPacked }: WriteOptions,
-): InstanceRows {
+function instanceRowsOf(works: readonly InstanceWork[], options: WriteOptions): InstanceRows {
+  const { largeValues, valueIds, models, dropsEnded, isPacked } = options;
   const rows: InstanceRows = {
     inserts: [],
     updates: [],
@@ -340,7 +340,7 @@ function instanceRowsOf(
   };
   const inserted = new InsertedValues();
   for (const work of works) {
-    if (dropsEnded && isDropped(work, models)) continue;
+    if (dropsEnded && isDropped(work, options)) continue;
     const { id, deploymentId, tenant, module, createdAtMs, sortId } = work.origin;
     const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id), inserted);
     const stored = isPacked ? snapshotDictionary.pack(written.text, id) : written.text;
@@ -390,13 +390,11 @@ function callKeysOf({ waits }: Snapshot): readonly string[] {
   return waits.filter((wait) => wait.kind === 'call').map((wait) => wait.idempotencyKey);
 }
 
-function historyOf(
-  works: readonly InstanceWork[],
-  { dropsEnded, keepsHistory, isPacked, maxAuditBytes, models }: WriteOptions,
-): HistoryRow[] {
+function historyOf(works: readonly InstanceWork[], options: WriteOptions): HistoryRow[] {
+  const { dropsEnded, keepsHistory, isPacked, maxAuditBytes } = options;
   const rows: HistoryRow[] = [];
   for (const work of works) {
-    if (dropsEnded && !keepsHistory && isDropped(work, models)) continue;
+    if (dropsEnded && !keepsHistory && isDropped(work, options)) continue;
     const instanceId = work.origin.id;
     for (const { turn, entries } of work.journal) {
       const text = journalText(entries, maxAuditBytes);

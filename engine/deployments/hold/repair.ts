@@ -21,6 +21,7 @@ import { readDeploymentFiles } from '../../store/deployments.ts';
 import { afterCommit } from '../../store/driver/connection-errors.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { countHeldInstances } from '../../store/holds.ts';
+import { recordRetentions } from '../../store/maintenance/retentions.ts';
 import { followActivation } from '../../store/notices.ts';
 import { readRepairTarget, replaceRunnableFiles, type RepairTarget } from '../../store/runnable-files.ts';
 import { readStartTimers } from '../../store/triggers/start-timers.ts';
@@ -103,7 +104,9 @@ export async function repairDeployment(
     if (!(await replaceRunnableFiles(transaction, target, stored)))
       throw refusal(deploymentId, 'it was changed at the same time; download its files again');
     await recordContracts(transaction, model);
-    if (target.state === 'active') await followActivation(transaction, deploymentId);
+    if (target.state !== 'active') return;
+    await recordRetentions(transaction, model);
+    await followActivation(transaction, deploymentId);
   });
   const revision = target.revision + 1;
   options.log.info('deployment-repaired', { deploymentId, revision });

@@ -377,6 +377,7 @@ export const tables = {
   incident_notice: { notSearched: 'it holds only ids and codes', tenancy: { stage: 'rest' } },
   skipped_start: { notSearched: 'it holds only ids', tenancy: { stage: 'rest' } },
   start_pause: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
+  process_retention: { notSearched: DEFINITIONS, tenancy: { stage: 'rest' } },
   forgotten_time: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   camunda_key: { notSearched: 'it holds only ids', tenancy: { stage: 'links', where: HAS_TENANTS_OWNER } },
   backfill: { notSearched: ENGINE_STATE, tenancy: 'shared' },

@@ -1,7 +1,8 @@
-/** Reads what makes a database slower with time: a snapshot that keeps dead rows, those rows, and purges that are behind. */
+/** Reads what makes a database slower with time: a snapshot that keeps dead rows, those rows, purges that are behind, and its size. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningOne } from '../driver/returning.ts';
 import { readPurgeLags, type PurgeLag } from './purge-progress.ts';
 
 /** PostgreSQL cannot remove a row that was deleted or updated after this snapshot was taken. */
@@ -24,6 +25,16 @@ export interface DatabaseHealth {
   /** The server's estimate for each hot table, the largest first. */
   readonly deadRows: readonly { readonly table: string; readonly count: number }[];
   readonly purges: readonly PurgeLag[];
+  readonly stored: StoredSize;
+}
+
+export interface StoredSize {
+  /** The size of the engine's tables and indexes, with their free space. */
+  readonly bytes: number;
+  /** The server's estimate of the instances, running and ended. */
+  readonly instanceCount: number;
+  /** The oldest ended instance that is still kept has ended so long ago. */
+  readonly oldestEndSeconds: number | null;
 }
 
 /**
@@ -61,10 +72,26 @@ FROM unnest($1::text[]) AS hot (name)
 ORDER BY count DESC, name`,
 };
 
+/** Reads sizes of files, and one entry of `instance_ended`. It takes the planner's count if a crash has reset the other. */
+export const READ_STORED_SIZE: Statement = {
+  name: 'read_stored_size',
+  text: `
+SELECT (SELECT sum(pg_total_relation_size(to_regclass(name))) FROM unnest($1::text[]) AS name)::float8 AS bytes,
+  GREATEST(pg_stat_get_live_tuples(oid), reltuples)::float8 AS "instanceCount",
+  round(extract(epoch FROM now() - (SELECT min(ended_at) FROM instance)))::float8 AS "oldestEndSeconds"
+FROM pg_class
+WHERE oid = 'instance'::regclass`,
+};
+
+const readStoredSize = returningOne<StoredSize, [tables: readonly string[]]>(READ_STORED_SIZE);
+
+const ALL_TABLES = tableNamesWith(() => true);
+
 export async function readDatabaseHealth(runner: StatementRunner): Promise<DatabaseHealth> {
   const [oldestSnapshot = null] = await runner.run<OldestSnapshot>(READ_OLDEST_SNAPSHOT, []);
   const deadRows = await runner.run<DatabaseHealth['deadRows'][number]>(READ_DEAD_ROWS, [HOT_TABLES]);
-  return { oldestSnapshot, deadRows, purges: await readPurgeLags(runner) };
+  const purges = await readPurgeLags(runner);
+  return { oldestSnapshot, deadRows, purges, stored: await readStoredSize(runner, ALL_TABLES) };
 }
 
 export const READ_NEXT_TRANSACTION: Statement = {

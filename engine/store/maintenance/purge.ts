@@ -11,6 +11,7 @@ import { returningNothing, returningOne, returningRows } from '../driver/returni
 import { leaveSubjects } from '../erasure/subjects.ts';
 import { clearSecretDigests } from '../instances/inbox.ts';
 import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
+import { hasRunningStart } from '../instances/start-keys.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
@@ -43,10 +44,10 @@ export const limitPurgeWait = returningNothing(LIMIT_PURGE_WAIT);
 /** Uses `inbox_expiry`. */
 export const PURGE_INBOX: Statement = {
   name: 'purge_inbox',
-  text: walking({ table: 'inbox', time: 'received_at' }),
+  text: walking({ table: 'inbox', time: 'received_at', mayGo: `NOT ${hasRunningStart('r')}` }),
 };
 
-/** Purges dedup keys and their outcomes. A message that is repeated afterwards counts as new. */
+/** Purges dedup keys and their outcomes, except those of starts whose instances still run. A message that is repeated afterwards counts as new. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
 
 /** Uses `inbox_pkey`, and reads all notes. `inbox_expiry` would not do, because nearly every row in it is that old. */
@@ -114,7 +115,7 @@ export const PURGE_ENDED_USER_TASKS: Statement = {
   }),
 };
 
-/** An ended user task is purged after its instance. */
+/** Purges the ended user tasks of instances that were deleted at their end. */
 export const purgeEndedUserTasks = purgeOf(PURGE_ENDED_USER_TASKS);
 
 /** Uses `receipt_expiry`. */
@@ -159,7 +160,7 @@ export const purgeBlocks = purgeOf(PURGE_BLOCKS);
  * primary keys of values, terms, parts and events. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
  * failed tasks and deliveries stay, with their incidents, because that work is still to be done. Parts and calls were deleted
  * when the instance ended, but a cheap check removes any leftovers. PURGE_HISTORY deletes the history separately, because one
- * instance may have thousands of turns. An ended user task stays for the figures of its team, but without the instance's data.
+ * instance may have thousands of turns.
  */
 const afterInstances = (
   historyEnd: string,
@@ -181,9 +182,9 @@ const afterInstances = (
   DELETE FROM start_request
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), digests AS (${clearSecretDigests('ARRAY(SELECT id FROM gone)')}
-), summaries AS (
-  UPDATE ended_user_task SET summary = NULL
-  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone)) AND summary IS NOT NULL
+), user_tasks AS (
+  DELETE FROM ended_user_task
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), parts AS (
   DELETE FROM instance_part
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
@@ -264,18 +265,6 @@ export const listEndedInstances = returningRows<
   EndedInstance,
   [ageMs: number, afterEndedAt: string, limit: number]
 >(LIST_ENDED_INSTANCES);
-
-/** Scans the deployments, which happens only once in each sweep. */
-export const LIST_OWN_RETENTIONS: Statement = {
-  name: 'list_own_retentions',
-  text: `
-SELECT d.id AS "deploymentId", r.key AS "processId", r.value::float8 AS "retentionMs"
-FROM deployment AS d, jsonb_each_text(d.retention) AS r`,
-};
-
-export const listOwnRetentions = returningRows<
-  Pick<EndedInstance, 'deploymentId' | 'processId'> & { readonly retentionMs: number }
->(LIST_OWN_RETENTIONS);
 
 /** A scan of the values that only tasks have kept, which are few. Uses `external_task_pkey`. */
 export const PURGE_TASK_VALUES: Statement = {

@@ -24,7 +24,7 @@ export async function teamFiguresOf(
 ): Promise<object> {
   const now = await readClock(database);
   // Of the tasks before the retention, only those of long-lived instances are left, and they would distort the share.
-  const periodMs = Math.min(days * DAY_MS, settings.instance.retentionMs);
+  const periodMs = Math.min(days * DAY_MS, settings.instance.retentionMs ?? Infinity);
   const since = new Date(now.getTime() - periodMs);
   const { rows, ...extent } = await countTeamTasks(database, { scope, tenant, since });
   // Without authentication anybody may come, so no name is unknown.

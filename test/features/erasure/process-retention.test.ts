@@ -13,6 +13,8 @@ const withKeys = (keys: string, models: object = flows) => ({
 });
 const RETENTION = 'retention: { short: PT1H, long: P30D }';
 
+const WEEK = { SUTRA_INSTANCE_RETENTION: 'P7D' };
+
 const camunda = (timeToLive: string) => `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
   xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="d" targetNamespace="http://bpmn.io/schema/bpmn">
   <process id="loan" isExecutable="true" camunda:historyTimeToLive="${timeToLive}">
@@ -45,7 +47,7 @@ for (const target of testDatabases()) {
 
     it('keeps an instance and its history for as long as its process says, up to the ceiling of today', async () => {
       // The engine sweeps too, at a random time, so it needs the same settings.
-      const history = { SUTRA_HISTORY_RETENTION: 'P90D' };
+      const history = { ...WEEK, SUTRA_HISTORY_RETENTION: 'P90D' };
       await restart(history);
       await engine.deploy(withKeys(RETENTION));
       const ids = await Promise.all(['short', 'usual', 'long'].map((process) => start(engine, process, {})));
@@ -95,7 +97,7 @@ for (const target of testDatabases()) {
         if (statement.name === 'list_ended_instances') listedCount += found.length;
         return found;
       };
-      const retention = sweeper({ engine: { database: counting } });
+      const retention = sweeper({ engine: { database: counting } }, WEEK);
       assert.equal((await retention.sweep()).instances, 450);
       assert.deepEqual([await kept(), listedCount > 4500], [['long'], true]);
       listedCount = 0;
@@ -113,7 +115,7 @@ for (const target of testDatabases()) {
     });
 
     it('refuses a wrong duration, an unknown process, and a value over the ceiling', async () => {
-      await restart();
+      await restart({ SUTRA_INSTANCE_MAX_RETENTION: 'P365D' });
       const model = (value) => withKeys('history-time-to-live: true', { 'bpmn/loan.bpmn': camunda(value) });
       for (const [given, expected] of [
         [withKeys('retention: { long: 30d }'), /VALUE_INVALID.*retention of .{2}long/],
@@ -144,7 +146,7 @@ for (const target of testDatabases()) {
       }
     });
 
-    it('takes it from new uploads under the setting, and leaves a repeated upload as it is', async () => {
+    it('takes it from an upload', async () => {
       const upload = async (value) => {
         const body = new FormData();
         body.set('data', new Blob([camunda(value)]), 'loan.bpmn');
@@ -153,9 +155,7 @@ for (const target of testDatabases()) {
         return timeToLive();
       };
       await restart();
-      assert.equal(await upload('1'), null);
-      await restart({ SUTRA_COMPAT_HISTORY_TIME_TO_LIVE: 'true' });
-      assert.deepEqual([await upload('1'), await upload('2'), await upload('2')], [null, 2, 2]);
+      assert.deepEqual([await upload('9999'), await upload('2'), await upload('2')], [9999, 2, 2]);
       await start(engine, 'loan', {}, 'default');
       await age('3 days');
       assert.equal((await sweeper(engine).sweep()).instances, 1);

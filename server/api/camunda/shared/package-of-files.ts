@@ -120,9 +120,7 @@ export async function packageOfFiles(
   const stored = { files: same.files, folderName, model: same, leftOut };
   const options = optionsOf(same.files);
   if (options.dialect === undefined) return stored;
-  // The retention applies only to models that are new.
-  const usesTimeToLive = options.usesTimeToLive === true;
-  const upload = await compileUpload(taken, request, { ...compat, usesTimeToLive });
+  const upload = await compileUpload(taken, request, compat);
   const isSame = upload.folderName === folderName && isDeepStrictEqual(optionsOf(upload.files), options);
   return isSame ? stored : { ...upload, leftOut };
 }
@@ -149,13 +147,16 @@ async function compileUpload(
     return { files: all, folderName, model };
   };
   if (taken.every(({ path }) => path.startsWith('forms/'))) return compile(SHARED_FORMS_MODULE, {});
-  let options: TranslateOptions = { dialect, ...(compat.usesTimeToLive && { usesTimeToLive: true }) };
+  let options: TranslateOptions = { dialect };
   let probe = await compile('probe', { ...options, ...leftToWorkers(compat) });
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
     options = { ...options, ...more };
     probe = await compile('probe', options);
   }
+  const processes = [...(probe.model?.processes.values() ?? [])];
+  if (processes.some(({ historyTimeToLive }) => historyTimeToLive !== undefined))
+    options = { ...options, usesTimeToLive: true };
   return compile(moduleOf(probe.model, deploymentName), options);
 }
 

@@ -165,7 +165,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     'What a search by value has covered.',
   ),
   Retention: object({
-    instanceMs: largeCount,
+    instanceMs: orNull(largeCount),
     runMs: largeCount,
     idleRunMs: largeCount,
     operationMs: largeCount,

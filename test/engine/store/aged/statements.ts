@@ -25,7 +25,7 @@ export const READ_NOTHING_AGED = names(`
   insert_run_channel insert_signal_starts insert_signal_waits insert_start_timers insert_task insert_tasks
   insert_terms insert_timers wake_instance insert_values insert_waiting insert_worker is_deployment_known limit_purge_wait
   list_active_of_tenant list_backfills list_live_deployments list_numbered_deployments list_listeners
-  list_own_retentions list_payload_writers list_principal_keys list_principals list_replicas list_run_channels
+  list_stated_retentions record_retentions list_payload_writers list_principal_keys list_principals list_replicas list_run_channels
   find_service_declarations list_served_deployments list_services list_roles_without_defaults read_owner sum_table_sizes list_versions lock_audit_chain lock_broker_session
   read_channel_places lock_channel_places lock_debounce_keys lock_module lock_run_channels lock_service lock_shared_keys lock_start_timers lock_tenant
   lock_workers measure_live_files move_start_timers next_operation_due next_start_timer_due note_pollers note_served
@@ -59,7 +59,7 @@ export const READ_NOTHING_AGED = names(`
 `);
 
 export const USUAL = names(`
-  count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
+  read_stored_size count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
   claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery

@@ -99,3 +99,13 @@ remedy(
   { 'package.yaml': `${PACKAGE}audit: true` },
   (_, model) => assert.ok(model.processes.get('inner').isAudited),
 );
+
+// --- retention
+
+for (const declaration of ['subject-key: true', 'sensitive: true'])
+  remedy(
+    'say how long',
+    { 'flows/p.yaml': `variables: { who: { ${declaration} } }\nsteps: [{ call: a, input: { who: =who } }]` },
+    { 'package.yaml': `${PACKAGE}\nretention: { p: P365D }` },
+    (_, { retention }) => assert.equal(retention.get('p'), 365 * 86_400_000),
+  );
