@@ -1,6 +1,6 @@
 /** Two replicas on one database, which run a new project's orders. Each has its own senders and its own worker. */
 import { randomBytes, randomUUID } from 'node:crypto';
-import { readFile, writeFile } from 'node:fs/promises';
+import { appendFile, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Worker } from '../../worker/index.ts';
@@ -23,6 +23,9 @@ export interface Features {
   readonly checkout: string;
   readonly maxConcurrentInstances?: number;
   readonly isEncrypted?: boolean;
+  /** The package indexes this path. */
+  readonly searchable?: string;
+  readonly env?: Readonly<Record<string, string>>;
   /** A handler takes between none and twice this time. */
   readonly workMs?: number;
 }
@@ -37,9 +40,11 @@ export interface Installation {
   readonly runOrders: (count: number, keys?: Keys) => Promise<void>;
 }
 
-async function writePackage({ maxConcurrentInstances }: Features): Promise<string> {
+async function writePackage({ maxConcurrentInstances, searchable }: Features): Promise<string> {
   const folder = await temporaryFolder();
   await writeProject(folder);
+  if (searchable !== undefined)
+    await appendFile(join(folder, 'package.yaml'), `searchable: [${searchable}]\n`);
   if (maxConcurrentInstances === undefined) return folder;
   const file = join(folder, 'channels.yaml');
   const limit = `$&\n    max-concurrent-instances: ${maxConcurrentInstances}`;
@@ -56,6 +61,7 @@ export async function install(server: Server, features: Features): Promise<Insta
     ...NO_REFUSALS,
     ...projectSettings(),
     ...(isEncrypted && keys),
+    ...features.env,
   };
   const first = await startEngine(env, { checkout });
   await deploy(first, await writePackage(features));

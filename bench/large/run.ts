@@ -8,15 +8,23 @@ import { runCommand } from '../harness/engine-process.ts';
 import { runBenchmark, type Report } from '../harness/report.ts';
 import { PLACE, PULL_CHANNEL } from '../peers/project.ts';
 import { install, type Keys } from './installation.ts';
+import { measureKept } from './kept-orders.ts';
 import { measureCosts } from './statements.ts';
 
-const PARTS = { limit: measureLimit, gate: measureGate, wal: measureWal, stored: measureStored };
-const PART_NAMES = ['limit', 'gate', 'wal', 'stored'] as const;
+const PARTS = {
+  limit: measureLimit,
+  gate: measureGate,
+  wal: measureWal,
+  stored: measureStored,
+  kept: measureBesideKept,
+};
+const PART_NAMES = ['limit', 'gate', 'wal', 'stored', 'kept'] as const;
 
 const options = readArguments('npm run bench:large -- [options]', {
   parts: option(listOf(oneOf(PART_NAMES)), PART_NAMES.join(), 'what to measure'),
   orders: option(wholeNumber, '1000', 'the orders of one measurement'),
   kept: option(wholeNumber, '1000000', 'the ended orders beside which the WAL is measured'),
+  sizes: option(listOf(wholeNumber), '200000,2000000', 'the ended orders beside which buffers are counted'),
   checkout: option(String, '.', 'the built checkout to measure'),
 });
 const { checkout, orders, rounds } = options;
@@ -144,6 +152,10 @@ async function measureStored(report: Report, server: Server): Promise<void> {
       }
     });
   }
+}
+
+function measureBesideKept(report: Report, server: Server): Promise<void> {
+  return measureKept(report, server, options);
 }
 
 await runBenchmark('large', options, async (report) => {

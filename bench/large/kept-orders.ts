@@ -1,0 +1,102 @@
+/** Fills a database with ended orders, as copies of one order's rows, and counts the buffers that requests read beside them. */
+import type { Database, Server } from '../harness/database.ts';
+import type { Report } from '../harness/report.ts';
+import { PLACE } from '../peers/project.ts';
+import { install } from './installation.ts';
+import { measureCosts } from './statements.ts';
+
+/** The copies go back in time from two days ago, so that the overview's period has none of them. */
+const ENDED_AT = `(date_trunc('day', now()) - interval '2 days' - n * interval '1 second')`;
+const ID = `(lpad(to_hex((extract(epoch FROM ${ENDED_AT}) * 1000)::bigint), 12, '0') || '70008000' || left(md5(n::text), 12))::uuid`;
+const HASH = "translate(encode(sha256(int4send(n) || convert_to(id, 'UTF8')), 'base64'), '+/', '-_')";
+
+/** These columns of each table differ between the copies. The snapshot and the history are left empty, to spare the disk. */
+const COPIES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  instance: {
+    id: ID,
+    business_key: 'gen_random_uuid()',
+    snapshot: `''`,
+    created_at: ENDED_AT,
+    updated_at: ENDED_AT,
+    ended_at: ENDED_AT,
+  },
+  history: { instance_id: ID, at: ENDED_AT, entries: `'[]'` },
+  instance_subject: { row_id: ID, instance_id: ID, id: `left(${HASH}, length(id))` },
+  instance_term: { instance_id: ID, id: `left(${HASH}, length(id))` },
+};
+
+/** Adds the copies with the numbers from `first` to `last` of the instance. */
+async function copyOrder(database: Database, instanceId: string, first: number, last: number): Promise<void> {
+  for (const [table, changed] of Object.entries(COPIES)) {
+    const columns = await database.query<{ name: string }>(
+      'SELECT attname AS name FROM pg_attribute WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum',
+      [table],
+    );
+    const values = columns.map(({ name }) => changed[name] ?? name).join(', ');
+    const original = `SELECT * FROM ${table} WHERE ${table === 'instance' ? 'id' : 'instance_id'} = $1`;
+    await database.query(
+      `INSERT INTO ${table} SELECT ${values} FROM generate_series(${last}, ${first}, -1) AS n, (${original}) AS original`,
+      [instanceId],
+    );
+  }
+}
+
+function requestsFor(key: string): Readonly<Record<string, readonly string[]>> {
+  const list = (query: string): string[] => [`/sutra/instances?${query}`];
+  return {
+    list: list(''),
+    'list of a process': list(`processId=${PLACE.module}&status=completed`),
+    'list of the running': list('status=running'),
+    'list of the stuck': list('stuck=true'),
+    'list of the paused': list('paused=true'),
+    'list at an element': list('elementId=none'),
+    'list by a failure': list('failureCode=NONE'),
+    'search by key': list(`key=${key}`),
+    'search by value': list(`variable=request.id&value=${key}`),
+    overview: ['incidents/summary', 'processes', 'queues', 'throughput'].map((path) => `/sutra/${path}`),
+    timings: ['/sutra/timings'],
+    "Camunda's running instances": ['/engine-rest/process-instance?maxResults=50'],
+    "Camunda's instances with an incident": ['/engine-rest/process-instance?withIncident=true&maxResults=50'],
+  };
+}
+
+/** The replicas' loops read other tables meanwhile. */
+const OF_INSTANCES = /\b(instance|history|instance_term|instance_subject)\b/;
+const REPETITIONS = 20;
+
+export async function measureKept(
+  report: Report,
+  server: Server,
+  { checkout, orders, sizes }: { checkout: string; orders: number; sizes: readonly number[] },
+): Promise<void> {
+  const env = { SUTRA_COMPAT_CAMUNDA7: 'true' };
+  const { database, engines, runOrders } = await install(server, { checkout, env, searchable: 'request.id' });
+  await runOrders(orders);
+  const [original] = await database.query<{ id: string; key: string }>(
+    'SELECT id, business_key AS key FROM instance ORDER BY id LIMIT 1',
+  );
+  if (original === undefined) throw new Error('no order has ended');
+  const get = async (path: string): Promise<void> => {
+    const response = await fetch(engines[0].url + path);
+    const text = await response.text();
+    if (!response.ok) throw new Error(`${path}: ${text}`);
+  };
+  let copyCount = 0;
+  for (const size of sizes) {
+    await copyOrder(database, original.id, copyCount + 1, size);
+    copyCount = size;
+    await database.settle();
+    for (const [name, paths] of Object.entries(requestsFor(original.key))) {
+      const costs = await measureCosts(database, async () => {
+        for (let count = 0; count < REPETITIONS; count += 1) await Promise.all(paths.map(get));
+      });
+      report.record(`${name}: buffers beside ${size}`, costs.of(OF_INSTANCES).buffers / REPETITIONS);
+    }
+    const costs = await measureCosts(database, () => runOrders(orders));
+    report.record(`an order: buffers beside ${size}`, costs.of(/./).buffers / orders);
+    // Both sizes are measured beside the same number of recent orders.
+    await database.query(
+      `DELETE FROM instance WHERE id IN (SELECT id FROM instance ORDER BY id DESC LIMIT ${orders})`,
+    );
+  }
+}
