@@ -20,7 +20,7 @@ export function siblingNotes(firstId: string, otherIds: readonly string[]): Inbo
 
 /** A start's key has the time of its instance, because one transaction writes both. The keys of later messages are younger. */
 const isRunningSince = (instanceId: string, row: string): string => `EXISTS (
-        SELECT FROM instance WHERE id = ${instanceId} AND ended_at IS NULL AND created_at >= ${row}.received_at OFFSET 0)`;
+        SELECT FROM instance WHERE id = ${instanceId} AND ended_at IS NULL AND created_at = ${row}.received_at OFFSET 0)`;
 
 /** Builds the condition that the inbox row has started an instance that has not ended. Uses `instance_pkey` and `inbox_pkey`. */
 export const hasRunningStart = (row: string): string => `(${isRunningSince(`${row}.instance_id`, row)}

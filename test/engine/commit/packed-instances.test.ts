@@ -128,7 +128,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await rows(engine, `history WHERE entries NOT LIKE 'enc1%'`), []);
 
       await sql(`UPDATE instance SET ended_at = ended_at - interval '8 days'`);
-      await sweeper(engine).sweep();
+      await sweeper(engine, { SUTRA_INSTANCE_RETENTION: 'P7D' }).sweep();
       assert.deepEqual(await rows(engine, `history WHERE instance_id = '${id}'`), []);
     });
 

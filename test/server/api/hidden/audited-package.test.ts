@@ -151,10 +151,10 @@ steps:
 
     it('deletes the reason when the retention of its instance has passed', async () => {
       const id = await approved();
-      await sweeper(admin, {}).sweep();
+      await sweeper(admin, { SUTRA_INSTANCE_RETENTION: 'P7D' }).sweep();
       assert.equal(await storedTurns(id), 2);
       await database.knex.raw(`UPDATE instance SET ended_at = now() - interval '1 year' WHERE id = ?`, [id]);
-      await sweeper(admin, {}).sweep();
+      await sweeper(admin, { SUTRA_INSTANCE_RETENTION: 'P7D' }).sweep();
       assert.equal(await storedTurns(id), 0);
     });
   });

@@ -16,7 +16,7 @@ for (const target of testDatabases()) {
     let database, admin, ann;
     before(async () => {
       database = await target.open();
-      admin = await startSecured({ database });
+      admin = await startSecured({ database, env: { SUTRA_INSTANCE_RETENTION: 'P7D' } });
       ann = await principalWith(admin, [{ role: 'user' }], { name: 'ann', groups: ['sales'] });
       await principalWith(admin, [{ role: 'user' }], { name: 'bob' });
     });
