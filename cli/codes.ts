@@ -44,6 +44,25 @@ export const cliCodes = {
     meaning: 'A file of instances to import, or one of its lines, cannot be read.',
     remedy: 'Correct what the message names, and import the file again; no instance is started twice.',
   },
+  'SUTRA.CLI.EXPORT_RUNNING': {
+    httpStatus: 409,
+    retry: 'safe',
+    meaning: 'Another export is using the cursor file.',
+    remedy: 'Wait for it to end. The lock of a run that was killed is taken over by itself.',
+  },
+  'SUTRA.CLI.EXPORT_FILES_INVALID': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning:
+      "An export's cursor file and output file do not fit together, so lines could be lost or repeated.",
+    remedy: 'Do what the message says. Neither file was changed.',
+  },
+  'SUTRA.CLI.EXPORT_UNWRITABLE': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: "An export's lines or cursor cannot be written, as on a full disk or into a closed pipe.",
+    remedy: 'Correct what the message names. The next run goes on from the saved cursor.',
+  },
   'SUTRA.CLI.INPUT_INVALID': {
     httpStatus: 400,
     retry: 'after-change',

@@ -13,6 +13,7 @@ const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['decide', async () => (await import('./decide-command.ts')).decideCommand()],
   ['deploy', async () => (await import('./deploy-command.ts')).deployCommand()],
   ['import-instances', async () => (await import('./import/import-command.ts')).importCommand()],
+  ['export', async () => (await import('./export/export-command.ts')).exportCommand()],
   ['undeploy', async () => (await import('./undeploy-command.ts')).undeployCommand()],
   ['explain', async () => (await import('./explain-command.ts')).explainCommand()],
   ['config', async () => (await import('./config-command.ts')).configCommand()],

@@ -32,7 +32,7 @@ export function overview(): string {
       title,
       ...Object.entries(rows).map(([name, text]) => `  ${name.padEnd(13)}${text}`),
     ]),
-    'More: sutra help <command> [verb], assess, import-instances, whoami, completion <shell>, --version',
+    'More: sutra help <command> [verb], assess, export, import-instances, whoami, completion <shell>, --version',
     '',
   ].join('\n');
 }

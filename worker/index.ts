@@ -49,6 +49,14 @@ export type {
   Warning,
 } from './client/client-types.ts';
 export {
+  exportInstances,
+  type ExportBatch,
+  type ExportedHistoryEntry,
+  type ExportedInstance,
+  type ExportedUserTask,
+  type ExportOptions,
+} from './client/export-instances.ts';
+export {
   listInstances,
   type InstanceList,
   type InstanceListOptions,

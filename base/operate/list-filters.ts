@@ -159,6 +159,13 @@ export const instances = {
   ...byValue,
 };
 
+export const exported = {
+  tenant,
+  module,
+  processId,
+  endedAfter: { ...endedAfter, meaning: 'Only those that ended after this instant.' },
+};
+
 export const operations = {
   state: filter(
     ['running', 'paused', 'cancelled', 'done'],

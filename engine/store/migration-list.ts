@@ -115,6 +115,7 @@ import * as pausedInstances from './migrations/0112-paused-instances.ts';
 import * as mailboxes from './migrations/0113-mailboxes.ts';
 import * as searchableValues from './migrations/0114-searchable-values.ts';
 import * as processRetentions from './migrations/0115-process-retentions.ts';
+import * as exportCursors from './migrations/0116-exports.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -255,4 +256,5 @@ export const migrations: readonly Migration[] = [
   mailboxes,
   searchableValues,
   processRetentions,
+  exportCursors,
 ];

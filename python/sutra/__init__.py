@@ -21,6 +21,7 @@ from .errors import (
     StepFailedError,
     WithdrawnError,
 )
+from .export import export_instances
 from .instances import list_instances, pause_instance, resume_instance
 from .schedules import pause_schedule, resume_schedule, run_schedule
 from .storable import replace_unstorable
@@ -68,6 +69,7 @@ __all__ = [
     "create_async_client",
     "create_client",
     "create_worker",
+    "export_instances",
     "list_instances",
     "move_waiting_job",
     "pause_instance",

@@ -8,6 +8,7 @@ import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import { erasureRoutes } from './rest/erasure-routes.ts';
 import { eventsRoute } from './rest/events/events-route.ts';
+import { exportRoute } from './rest/export/export-route.ts';
 import { jobBatchRoute, messageBatchRoute } from './rest/message-batch.ts';
 import { operationRoutes } from './rest/operations/routes.ts';
 import { pauseRoutes } from './rest/repair/pause.ts';
@@ -91,6 +92,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     backlogRoute,
     ceilingsRoute,
     ...instanceRoutes,
+    exportRoute,
     revealRoute,
     eventsRoute(services),
     ...instanceCommandRoutes,

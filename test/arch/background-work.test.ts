@@ -13,12 +13,12 @@ function filesWith(pattern: RegExp): string[] {
 
 it('periodic work is a WakeLoop, apart from the timers that belong to one connection, file, thread or process', () => {
   assert.deepEqual(filesWith(/\bsetInterval\(/), [
+    'base/locks/directory-lock.ts',
     'channels/broker/file-rows.ts',
     'channels/broker/nats.ts',
     'engine/codec/thread/decoder-thread.ts',
     'engine/store/driver/pause-clock.ts',
     'engine/store/driver/pg-watch.ts',
-    'engine/store/embedded/directory-lock.ts',
     'engine/store/migrate.ts',
     'server/api/http/http-server.ts',
     'server/api/rest/streams/stream-parts.ts',

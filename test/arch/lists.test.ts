@@ -16,7 +16,16 @@ it('each route that lists takes exactly the filters of one table', () => {
     const names = Object.keys(jsonSchemaOf(query).properties ?? {});
     const filters = names.filter(
       (name) =>
-        !['limit', 'cursor', 'partial', 'waits', 'order', 'withSummaries', 'withCount'].includes(name),
+        ![
+          'limit',
+          'cursor',
+          'partial',
+          'waits',
+          'order',
+          'withSummaries',
+          'withCount',
+          'acceptLoss',
+        ].includes(name),
     );
     return names.includes('limit') && !path.includes('{') && !known.has(filters.join());
   });

@@ -14,8 +14,9 @@ let commandCount = 0;
 let hasReturned = false;
 
 for (const name of ['stdout', 'stderr'] as const) {
-  process[name].write = (text) => {
+  process[name].write = (text, written) => {
     output[name] += String(text);
+    if (typeof written === 'function') written();
     return true;
   };
 }

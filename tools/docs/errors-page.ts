@@ -19,6 +19,7 @@ const SECTIONS: Sections = {
   ],
   'Running a command': ['CLI'],
   'Splitting an installation': ['SPLIT'],
+  Exporting: ['EXPORT'],
   'Writing a flow': ['FLOWS'],
   'Writing an expression': ['FEEL'],
   'Drawing a BPMN model': ['BPMN', 'Q', 'XML'],

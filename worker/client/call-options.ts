@@ -25,6 +25,7 @@ const OPTIONS = {
   'in a transaction, enqueue': ['idempotencyKey', 'tenant', 'module', ...JOB],
   'in a transaction, a message of a list': ['body', 'idempotencyKey', 'tenant', 'module', 'headers'],
   findInstances: [...LISTED, 'status', 'ends', 'endedAfter'],
+  exportInstances: [...LISTED, 'endedAfter', 'acceptLoss'],
   listInstances: [
     ...LISTED,
     'elementId',
@@ -113,6 +114,7 @@ const STRICT: readonly Method[] = [
   'runSchedule',
   'inTransaction',
   'findInstances',
+  'exportInstances',
   'listInstances',
   'listUserTasks',
   'cancelInstance',

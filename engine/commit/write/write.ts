@@ -12,6 +12,7 @@ import type { Parking } from '../../ports/transport.ts';
 import { deleteWaiting } from '../../store/buffer/waiting.ts';
 import type { DeadLetterKind } from '../../store/dead-letters.ts';
 import type { Transaction } from '../../store/driver/database.ts';
+import { noteDroppedInstances } from '../../store/export/deleted-ends.ts';
 import { deleteAliases, insertAliases } from '../../store/instances/aliases.ts';
 import {
   recordReplies,
@@ -42,7 +43,6 @@ import {
 } from '../../store/instances/writes.ts';
 import { settleOperationItems, type SettledItem } from '../../store/operations/items.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
-import { confirmTenants } from '../../store/removal/refusals.ts';
 import { deleteSent } from '../../store/send-queue.ts';
 import { shortReceipts, type Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
@@ -270,9 +270,8 @@ function writeMain(
     history: historyOf(works, options),
   };
   const writes = options.time.confirm(runner);
-  // An instance that is not kept has no row whose trigger could refuse a removed tenant.
-  if (gone.length > 0)
-    writes.push(confirmTenants(runner, [...new Set(gone.map((work) => work.origin.tenant))]));
+  const dropped = gone.map((work) => work.origin);
+  if (dropped.length > 0) writes.push(noteDroppedInstances(runner, dropped));
   if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));

@@ -85,12 +85,13 @@ export type InstanceRelation =
 
 type Column = readonly [sql: string, type: 'uuid' | 'text' | 'bigint' | 'boolean' | 'timestamptz'];
 
+/** A call was cancelled with its root if both ended in one commit. An export's horizon may have given the root a later end. */
 const OUTCOME = `CASE
   WHEN instance.ended_at IS NULL THEN 'active'
   WHEN instance.status = 'completed' THEN 'completed'
   ELSE (
     SELECT CASE
-      WHEN r.status = 'terminated' AND r.is_terminated_by_model IS NULL AND r.ended_at = instance.ended_at THEN 'cancelled'
+      WHEN r.status = 'terminated' AND r.is_terminated_by_model IS NULL AND instance.ended_at IN (r.ended_at, r.updated_at) THEN 'cancelled'
       WHEN instance.call_id = 0 THEN 'completed'
       ELSE 'interrupted' END
     FROM instance AS r

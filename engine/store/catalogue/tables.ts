@@ -384,6 +384,8 @@ export const tables = {
   broker_session: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   broker_source: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest', where: HAS_TENANTS_DEPLOYMENT } },
   database_format: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
+  deleted_end: { notSearched: 'it holds only ids and times', tenancy: { stage: 'rest' } },
+  export_horizon: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
   encryption: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
   key_secret: {

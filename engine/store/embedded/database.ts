@@ -2,7 +2,7 @@
  * PostgreSQL inside this process (PGlite), for a machine with nothing else installed.
  *
  * The same driver, pool and code as with a server (`knex-database.ts`), over a socket that ends in a worker
- * thread. Layout of the directory: `lock.N` (`directory-lock.ts`), `postgres` (the data), `postgres.new` (an
+ * thread. Layout of the directory: `lock.N` (`base/locks/directory-lock.ts`), `postgres` (the data), `postgres.new` (an
  * initialisation under way, or what a killed one left).
  *
  * E1 One process at a time: the directory is locked before anything in it is touched.
@@ -22,14 +22,14 @@ import type { Knex } from 'knex';
 import type pg from 'pg';
 import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
+import { lockDirectory } from '../../../base/locks/directory-lock.ts';
+import type { DirectoryLock } from '../../../base/locks/directory-lock.ts';
 import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { resultTypes } from '../driver/database-values.ts';
 import type { Database } from '../driver/database.ts';
 import { KnexDatabase } from '../driver/knex-database.ts';
 import { initialDatabaseFile } from './built-databases.ts';
-import { lockDirectory } from './directory-lock.ts';
-import type { DirectoryLock } from './directory-lock.ts';
 import { EmbeddedHost } from './host.ts';
 import { EmbeddedListener } from './listener.ts';
 import { EmbeddedSocket } from './socket.ts';

@@ -12,6 +12,7 @@ import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters, type Columns, type Form, type RowsSql } from '../driver/row-parameters.ts';
+import { END_TIME } from '../export/horizon.ts';
 import type { Receipt } from '../tasks/receipts.ts';
 import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from './inbox.ts';
 
@@ -125,7 +126,7 @@ begun AS (
     failure_code, failure_message, failure_element, reply, business_key, is_key_hidden, active_elements, ends, ended_at, sort_id)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
     w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.is_key_hidden, w.active_elements, w.ends,
-    CASE WHEN w.status IN ('completed', 'terminated') THEN now() END,
+    CASE WHEN w.status IN ('completed', 'terminated') THEN ${END_TIME} END,
     ${SORT_ID}
   FROM ${rows} AS w
 )`,
@@ -156,7 +157,7 @@ changed AS (
     active_elements = w.active_elements,
     ends = w.ends,
     updated_at = now(),
-    ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
+    ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, ${END_TIME}) END
   FROM ${rows} AS w
   WHERE instance.id = ${anyKey}
     AND instance.id = w.id

@@ -9,6 +9,7 @@ import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
+import { NOTE_DELETED_ENDS } from '../export/deleted-ends.ts';
 import { clearSecretDigests } from '../instances/inbox.ts';
 import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
 import { hasRunningStart } from '../instances/start-keys.ts';
@@ -165,7 +166,7 @@ export const purgeBlocks = purgeOf(PURGE_BLOCKS);
 const afterInstances = (
   historyEnd: string,
   inboxRetention: string,
-): string => `,${noteEnds(inboxRetention)}, journal AS (
+): string => `,${noteEnds(inboxRetention)},${NOTE_DELETED_ENDS}, journal AS (
   INSERT INTO history_end (instance_id, ended_at)
   SELECT id, ${historyEnd}
   FROM gone
@@ -205,7 +206,7 @@ export const PURGE_INSTANCES: Statement = {
   text: walking({
     table: 'instance',
     time: 'ended_at',
-    returning: 'id, status, ended_at',
+    returning: 'id, status, ended_at, tenant, module, process_id',
     alongside: afterInstances('ended_at', '$5'),
   }),
 };
@@ -228,7 +229,7 @@ export const PURGE_CHOSEN_INSTANCES: Statement = {
 WITH gone AS (
   DELETE FROM instance
   WHERE id = ANY(ARRAY(SELECT id FROM instance WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
-  RETURNING id, status, ended_at
+  RETURNING id, status, ended_at, tenant, module, process_id
 )${afterInstances(`CASE WHEN id IN (SELECT unnest($2::uuid[])) THEN '-infinity' ELSE ended_at END`, '$3')}
 SELECT count(*) AS deleted
 FROM gone`,

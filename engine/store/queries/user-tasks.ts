@@ -186,7 +186,7 @@ export interface UserTaskPageRequest extends PageRequest {
   readonly offset?: number;
 }
 
-const COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "processId", instance_id AS "instanceId",
+export const USER_TASK_COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "processId", instance_id AS "instanceId",
   token_id AS "tokenId", part_id AS "partId", deployment_id AS "deploymentId", tenant, module, assignee,
   candidate_users AS "candidateUsers", candidate_groups AS "candidateGroups", due_at AS "dueAt",
   follow_up_at AS "followUpAt", priority, form_key AS "formKey", created_at AS "createdAt",
@@ -216,8 +216,8 @@ export async function listUserTasks(
       .select(
         database.knex.raw(
           given.outcomes
-            ? `${COLUMNS}, outcome, completed_by AS "completedBy", NULLIF(ended_at, 'infinity') AS "endedAt"`
-            : COLUMNS,
+            ? `${USER_TASK_COLUMNS}, outcome, completed_by AS "completedBy", NULLIF(ended_at, 'infinity') AS "endedAt"`
+            : USER_TASK_COLUMNS,
         ),
       )
       .select(given.inboxOf ? ['excluded_users AS excludedUsers'] : [])
@@ -266,7 +266,7 @@ export async function countUserTasks(
 export const READ_USER_TASK = {
   name: 'read_user_task',
   text: `
-SELECT ${COLUMNS}
+SELECT ${USER_TASK_COLUMNS}
 FROM user_task
 WHERE id BETWEEN $1::uuid AND $1::uuid
 ORDER BY id

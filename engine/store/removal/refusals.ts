@@ -2,14 +2,14 @@
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 
-/** Scans the removed tenants. */
-export const CONFIRM_TENANTS: Statement = {
-  name: 'confirm_tenants',
-  text: `
+/** Builds the query that fails if one of the tenants is removed. */
+export const confirmingTenants = (tenants: string): string => `
 SELECT raise_tenant_removed(tenant)
 FROM removed_tenant
-WHERE tenant = ANY ($1::text[])`,
-};
+WHERE tenant = ANY (${tenants})`;
+
+/** Scans the removed tenants. */
+export const CONFIRM_TENANTS: Statement = { name: 'confirm_tenants', text: confirmingTenants('$1::text[]') };
 
 /** Fails the transaction if one of the tenants is removed. It needs no lock, because its commit keeps no row for the removal to miss. */
 export const confirmTenants = returningNothing<[tenants: readonly string[]]>(CONFIRM_TENANTS);

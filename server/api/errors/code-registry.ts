@@ -21,6 +21,7 @@ import { deploymentCodes } from '../../../engine/deployments/codes.ts';
 import { relayCodes } from '../../../engine/relay/codes.ts';
 import { runCodes } from '../../../engine/runs/codes.ts';
 import { storeCodes } from '../../../engine/store/driver/codes.ts';
+import { exportCodes } from '../../../engine/store/export/codes.ts';
 import { splitCodes } from '../../../engine/store/split/codes.ts';
 import { intakeCodes } from '../../../engine/turns/codes.ts';
 import { compatCodes } from './camunda-codes.ts';
@@ -41,6 +42,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['engine/core/state', coreCodes],
   ['engine/store/driver', storeCodes],
   ['engine/store/split', splitCodes],
+  ['engine/store/export', exportCodes],
   ['engine/turns', intakeCodes],
   ['engine/relay', relayCodes],
   ['engine/deployments', deploymentCodes],

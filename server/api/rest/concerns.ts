@@ -66,6 +66,16 @@ export const history: Concerns = {
   },
 };
 
+export const exported: Concerns = {
+  places: ['query', 'answer.instances'],
+  plainParameters: ['processId', 'acceptLoss'],
+  freeText: {
+    rows: ['answer.instances', 'answer.part'],
+    instanceId: 'id',
+    fields: ['businessKey', ...HISTORY_TEXT.map((field) => `history.detail.${field}`)],
+  },
+};
+
 /** The route's handler withholds old values itself, page by page. */
 export const events: Concerns = { ids: ['params.id', 'answerHeaders.sutra-instance-id'] };
 

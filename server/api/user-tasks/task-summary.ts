@@ -6,8 +6,10 @@ import { answersIn } from '../../../base/operate/form-fields.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
 import { causeAt } from '../../../engine/core/secrets/expression-marks.ts';
+import type { InstanceMarks } from '../../../engine/core/secrets/instance-marks.ts';
 import { REDACTED } from '../../../engine/core/secrets/mark.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
@@ -70,17 +72,34 @@ async function keptSummaryOf(
 ): Promise<TaskSummary<PlacedFact>> {
   const { database } = services;
   const row = await readKeptSummary(database, task.instanceId, task.tokenId);
-  const parsed = parseExactJsonText(row?.summary ?? 'null');
-  const kept = ('value' in parsed ? parsed.value : null) as TaskSummary<PlacedFact> | null;
   const found = await readMarkedInstance(services, task);
   const process = (await services.deployments.model(task.deploymentId))?.processes.get(task.processId);
   if (found === null || process === undefined) return { businessKey: null, facts: [] };
   const { businessKey, marks } = found;
-  const isShown = ({ path }: PlacedFact): boolean => !marks || causeAt(marks, process, path, {}) === null;
+  const kept = unmarkedSummary(row?.summary ?? null, marks, process);
   // A key that has been hidden since is shown as the instance's readers get it.
-  const isKeyShown = readsInstance || typeof kept?.businessKey === 'string';
+  return { ...kept, businessKey: readsInstance || kept.businessKey !== null ? businessKey : null };
+}
+
+/** Returns the answer in a stored summary, as the readers of its instance get it. */
+export function keptAnswerOf(
+  stored: string | null,
+  marks: InstanceMarks | null,
+  process: ProcessDefinition,
+): readonly Fact[] {
+  return unmarkedSummary(stored, marks, process).answer?.map(named) ?? [];
+}
+
+function unmarkedSummary(
+  stored: string | null,
+  marks: InstanceMarks | null,
+  process: ProcessDefinition,
+): TaskSummary<PlacedFact> {
+  const parsed = parseExactJsonText(stored ?? 'null');
+  const kept = ('value' in parsed ? parsed.value : null) as TaskSummary<PlacedFact> | null;
+  const isShown = ({ path }: PlacedFact): boolean => !marks || causeAt(marks, process, path, {}) === null;
   return {
-    businessKey: isKeyShown ? businessKey : null,
+    businessKey: kept?.businessKey ?? null,
     facts: (kept?.facts ?? []).filter(isShown),
     ...(kept?.answer && { answer: kept.answer.filter(isShown) }),
   };

@@ -41,7 +41,9 @@ try {
   const failureCount = await (options.file === null
     ? simulate(simulation, options)
     : replay(simulation, options.file));
-  process.exitCode = failureCount === 0 ? 0 : 1;
+  const breaches = (await stage.exportBreaches?.()) ?? [];
+  for (const breach of breaches) console.log(`FAILED the export: ${breach}`);
+  process.exitCode = failureCount + breaches.length === 0 ? 0 : 1;
 } finally {
   await stage.stop?.();
 }

@@ -1,4 +1,4 @@
-/** The fields that an instance has both in a list and on its own. */
+/** The fields that an instance has in several answers: in a list, on its own and in an export. */
 import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { count, instant, listOf, object, oneOf, orNull, text, uuid, type Schema } from './parts.ts';
@@ -41,3 +41,33 @@ export const instanceFields: Readonly<Record<string, Schema>> = {
     description: 'Its oldest open incident. A running instance that has one is stuck.',
   },
 };
+
+export const hiddenFields = {
+  hiddenVariables: {
+    ...listOf(text),
+    description: 'The variables that are sensitive or came from a secret. Their values are not shown.',
+  },
+  'hiddenBy?': {
+    type: 'object',
+    additionalProperties: text,
+    description:
+      'For each hidden variable, the sensitive name from which it came, "[REDACTED]" for a redactor, or "*" if that is unknown. Absent in an instance without secrets.',
+  },
+  'unlistedBy?': {
+    ...text,
+    description:
+      'There may be further variables, whose names came from this secret. With "*", no variable is listed.',
+  },
+};
+
+export const historyEntry: Schema = object({
+  at: instant,
+  turn: orNull(count),
+  event: text,
+  elementId: orNull(text),
+  'calledProcessId?': {
+    ...text,
+    description: 'The called process that has the element, where a turn recorded it.',
+  },
+  detail: { type: 'object' },
+});

@@ -10,9 +10,10 @@ import { decisionSchemas } from './decisions.ts';
 import { deliverySchemas } from './deliveries.ts';
 import { erasureSchemas } from './erasure.ts';
 import { eventSchemas } from './events.ts';
+import { exportSchemas } from './export.ts';
 import { identitySchemas } from './identity.ts';
 import { incidentSchemas } from './incidents.ts';
-import { instanceFields } from './instance-fields.ts';
+import { hiddenFields, historyEntry, instanceFields } from './instance-fields.ts';
 import { notes } from './migration-notes.ts';
 import { operationSchemas } from './operations.ts';
 import {
@@ -172,23 +173,6 @@ const deployments: Readonly<Record<string, Schema>> = {
 };
 
 const aliasValues = listOf(object({ name: text, value: text }));
-const hiddenFields = {
-  hiddenVariables: {
-    ...listOf(text),
-    description: 'The variables that are sensitive or came from a secret. Their values are not shown.',
-  },
-  'hiddenBy?': {
-    type: 'object',
-    additionalProperties: text,
-    description:
-      'For each hidden variable, the sensitive name from which it came, "[REDACTED]" for a redactor, or "*" if that is unknown. Absent in an instance without secrets.',
-  },
-  'unlistedBy?': {
-    ...text,
-    description:
-      'There may be further variables, whose names came from this secret. With "*", no variable is listed.',
-  },
-};
 
 const partId: Schema = {
   ...orNull(count),
@@ -368,19 +352,7 @@ const instances: Readonly<Record<string, Schema>> = {
   },
   History: object({
     instanceId: uuid,
-    entries: listOf(
-      object({
-        at: instant,
-        turn: orNull(count),
-        event: text,
-        elementId: orNull(text),
-        'calledProcessId?': {
-          ...text,
-          description: 'The called process that has the element, where a turn recorded it.',
-        },
-        detail: { type: 'object' },
-      }),
-    ),
+    entries: listOf(historyEntry),
     nextCursor: orNull(text),
   }),
   CommandAnswer: object({
@@ -576,6 +548,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...bufferedMessageSchemas,
   ...incidentSchemas,
   ...eventSchemas,
+  ...exportSchemas,
   ...dataStores,
   ...erasureSchemas,
   ...revealSchemas,

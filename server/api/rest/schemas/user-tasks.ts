@@ -14,6 +14,15 @@ import {
   type Schema,
 } from './parts.ts';
 
+export const keptAnswer: Schema = listOf(
+  object({
+    name: text,
+    'label?': text,
+    value: { description: 'A string, a number or a boolean that the completion has submitted.' },
+    'choice?': { ...text, description: 'The label of the chosen option.' },
+  }),
+);
+
 const task = {
   id: uuid,
   name: orNull(text),
@@ -39,14 +48,7 @@ const task = {
     {
       businessKey: orNull(text),
       facts: listOf(object({ name: text, 'label?': text, value: { description: 'A string or a number.' } })),
-      'answer?': listOf(
-        object({
-          name: text,
-          'label?': text,
-          value: { description: 'A string, a number or a boolean that the completion has submitted.' },
-          'choice?': { ...text, description: 'The label of the chosen option.' },
-        }),
-      ),
+      'answer?': keptAnswer,
     },
     "Tells cases apart: the instance's key if the caller can see it, and the first three short values that the task sees.",
   ),

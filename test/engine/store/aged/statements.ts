@@ -54,6 +54,7 @@ export const READ_NOTHING_AGED = names(`
   count_sent_notices follow_activation lock_notice_sender
   count_revisions delete_runnable_files insert_repaired_files mark_checked_files raise_revision read_repair_target read_revision
   list_old_secrets
+  list_deleted_ends list_end_writers note_dropped_instances raise_horizon read_horizon
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
   read_moved_tenants forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
 `);
@@ -118,6 +119,7 @@ export const USUAL = names(`
   close_holds count_held_instances keep_buffered_messages list_calling_instances list_held_instances list_misfit_modules
   list_own_instances lock_instances_to_hold postpone_calls read_instances_to_check read_open_holds
   read_last_errors
+  count_fitting_instances read_exported_turns read_exported_user_tasks
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */
@@ -229,6 +231,8 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },
+  find_end_of_window: { 1: '0', 2: '9e15' },
+  list_next_ends: { 1: 'NULL', 2: 'NULL', 3: '0', 5: '9e15', 6: '10' },
   list_watched_keys: { 4: '10', 5: '0' },
   lock_ended_runs: purgingOwners,
   lock_idle_runs: purgingOwners,

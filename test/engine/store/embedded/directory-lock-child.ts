@@ -6,7 +6,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { lockDirectory } from '../../../../engine/store/embedded/directory-lock.ts';
+import { lockDirectory } from '../../../../base/locks/directory-lock.ts';
 
 const [directory = '', mode] = process.argv.slice(2);
 const file = join(directory, 'holder');

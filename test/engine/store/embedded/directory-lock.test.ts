@@ -5,7 +5,7 @@ import { mkdtemp, readFile, readdir, rm, utimes, writeFile } from 'node:fs/promi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { lockDirectory } from '../../../../engine/store/embedded/directory-lock.ts';
+import { lockDirectory } from '../../../../base/locks/directory-lock.ts';
 import { programArguments } from '../../../support/program.ts';
 
 const CHILD = programArguments(new URL('./directory-lock-child.ts', import.meta.url));

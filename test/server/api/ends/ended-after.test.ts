@@ -1,16 +1,10 @@
-/** The lists by the time of ending, and the manual's script that exports them each night. */
+/** The lists by the time of ending. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { listInstances } from '../../../../engine/store/queries/instances.ts';
 import { work } from '../../../console/shop.ts';
 import { testDatabases } from '../../../support/database.ts';
-import { principalWith, startSecured } from '../../../support/principals.ts';
-import { blockWith } from '../../../system/manual/page-blocks.ts';
+import { startSecured } from '../../../support/principals.ts';
 import { checkedCall } from '../../fixture.ts';
 import { purchases, startPurchase } from './purchases.ts';
 
@@ -88,24 +82,6 @@ for (const target of testDatabases()) {
     it('lists the runs that have ended', async () => {
       assert.deepEqual(await idsOf('runs', `endedAfter=${LONG_AGO}`), [runId]);
       assert.deepEqual(await idsOf('runs', 'endedAfter=2100-01-01T00:00:00Z'), []);
-    });
-
-    it('exports an instance whose commit comes after that of a later one', async (t) => {
-      const cwd = mkdtempSync(join(tmpdir(), 'sutra-export-'));
-      t.after(() => rmSync(cwd, { recursive: true }));
-      writeFileSync(join(cwd, 'export.mjs'), blockWith('docs/reference/operate.md', 'OVERLAP_MS'));
-      const { key } = await principalWith(admin, [{ role: 'viewer', tenant: 'acme' }]);
-      const env = { ENGINE_URL: admin.url, ENGINE_API_KEY: key };
-      const exported = async () => {
-        await promisify(execFile)(process.execPath, ['export.mjs'], { cwd, env });
-        return ['instances', 'runs'].flatMap((list) => readdirSync(join(cwd, list))).toSorted();
-      };
-      const filesOf = (ids) => ids.map((id) => `${id}.json`).toSorted();
-      assert.deepEqual(await exported(), filesOf([slow, ...quick, runId]));
-
-      const late = await startPurchase(admin, 'shop', 'rejected');
-      await sql(`UPDATE instance SET ended_at = ended_at - interval '20 minutes' WHERE id = $1`, late);
-      assert.deepEqual(await exported(), filesOf([slow, ...quick, runId, late]));
     });
   });
 }

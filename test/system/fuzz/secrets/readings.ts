@@ -8,7 +8,7 @@ const ACCIDENTS: readonly (readonly [RegExp, string])[] = [
   [/ID:[cs][\da-z]{16}\b/g, 'KEY'],
   // These are the ids of events.
   [/\b\d+-\d+-\d+\b/g, 'EVENT'],
-  [/("\w+Cursor":)"[^"]+"/g, '$1"CURSOR"'],
+  [/("\w*[Cc]ursor":)"[^"]+"/g, '$1"CURSOR"'],
   [/tenant-\d{4}/g, 'TENANT'],
   [/dep-[\da-f]+/g, 'DEPLOYMENT'],
   [/("\w*(?:Ms|Millis|Seconds|duration)":)[\d.]+/g, '$10'],
@@ -78,6 +78,7 @@ export async function readTenant(viewer: TestEngine, extent: 'work' | 'all'): Pr
       'incidents',
       'incidents/summary',
       'deliveries',
+      'export',
       'user-tasks?completed=true&withSummaries=true',
     ])
       await read(`/sutra/${list}`);

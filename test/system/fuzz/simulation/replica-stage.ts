@@ -8,6 +8,7 @@ import { TestEngine, type Answer } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { programArguments } from '../../../support/program.ts';
 import { Random } from '../random.ts';
+import { ExportLaw } from './export-law.ts';
 import type { Plan } from './plan.ts';
 import { widePlan } from './random-plans.ts';
 import { ProcessWorld } from './replica-world.ts';
@@ -46,6 +47,7 @@ export class ReplicaStage implements Stage {
   readonly tenant = TENANT;
   killCount = 0;
   readonly sql: pg.Client;
+  exportLaw: ExportLaw | null = null;
   readonly #store;
   readonly #proxy: TcpProxy;
   readonly #replicas: readonly EngineProcess[];
@@ -84,11 +86,13 @@ export class ReplicaStage implements Stage {
     const stage = new ReplicaStage(store, proxy, replicas, seed);
     await Promise.all([stage.sql.connect(), ...replicas.map((replica) => replica.start())]);
     await stage.#deploy(ALARM);
+    stage.exportLaw = new ExportLaw((path, replica) => stage.#read(path, replica), seed);
     return stage;
   }
 
   async stop(): Promise<void> {
     await this.#killing;
+    await this.exportLaw?.stop();
     await Promise.all([this.sql.end(), ...this.#replicas.map((replica) => replica.kill(KILL_SIGNAL))]);
     await this.#proxy.stop();
     await this.#store.drop();
@@ -110,12 +114,28 @@ export class ReplicaStage implements Stage {
     this.#callsUntilKill -= 1;
     if (this.#isKillWanted && this.#callsUntilKill < 0 && method === 'POST') this.#kill();
     const order = first === undefined ? [] : [first];
+    return this.#repeat(() => order.pop() ?? this.#random.below(2), method, path, body, headers);
+  }
+
+  /** Lists what breaks the law of the export. Call it after the last story. */
+  exportBreaches(): Promise<readonly string[]> {
+    const text = 'SELECT id FROM instance WHERE ended_at IS NOT NULL';
+    return this.exportLaw.breaches(async () => (await this.sql.query(text)).rows.map(({ id }) => id));
+  }
+
+  /** Reads beside the stories, and so takes none of their random numbers. */
+  #read(path: string, first: number): Promise<Answer> {
+    let tries = first;
+    return this.#repeat(() => tries++ % 2, 'GET', path);
+  }
+
+  #repeat(nextReplica: () => number, ...request: Parameters<TestEngine['call']>): Promise<Answer> {
     const attempt = async (): Promise<Answer | false> => {
-      const api = new TestEngine(this.#replicas[order.pop() ?? this.#random.below(2)], null);
-      const answer = await api.call(method, path, body, headers).catch(() => null);
+      const api = new TestEngine(this.#replicas[nextReplica()], null);
+      const answer = await api.call(...request).catch(() => null);
       return answer !== null && answer.status !== 503 && answer.status !== 429 && answer;
     };
-    return eventually(attempt, () => `${method} ${path} got no answer`, PATIENCE_MS);
+    return eventually(attempt, () => `${request[0]} ${request[1]} got no answer`, PATIENCE_MS);
   }
 
   /** Starts the call on the slow replica, and on the other one while the first is at any of its round trips. */

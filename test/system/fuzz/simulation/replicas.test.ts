@@ -43,6 +43,8 @@ for (const target of postgresqlOnly()) {
     }
     const leak = await simulation.replay(QUOTING_STORY);
     assert.equal(leak && storyText(leak), null);
+    assert.deepEqual(await stage.exportBreaches(), []);
+    assert.ok(stage.exportLaw.exportedCount > 10);
     assert.ok(stage.killCount > 0 && simulation.counts.inputs > 10, JSON.stringify(simulation.counts));
   });
 }

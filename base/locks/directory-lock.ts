@@ -16,7 +16,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
-import { EngineError } from '../../../base/engine-error.ts';
+import { EngineError } from '../engine-error.ts';
 
 const HEARTBEAT_MS = 2_000;
 /** A holder counts as dead after three missed heartbeats. This applies only if its process cannot be looked up. */

@@ -1,0 +1,30 @@
+/** Says which ended instances an export takes, and where it stands among them. */
+import type { Scope } from '../../ports/scope.ts';
+import { inScopeSql } from '../queries/scope.ts';
+
+export interface Selection {
+  /** The caller's scope, narrowed to the tenant and module of the filters. */
+  readonly scope: Scope;
+  readonly processId: string | null;
+}
+
+/** An export goes through the instances by their ends, and then by their ids. */
+export interface Position {
+  /** In microseconds since 1970. */
+  readonly endedAtUs: number;
+  readonly id: string;
+}
+
+export function isAfter(position: Position, other: Position): boolean {
+  return position.endedAtUs === other.endedAtUs
+    ? position.id > other.id
+    : position.endedAtUs > other.endedAtUs;
+}
+
+/** SQL for the condition that a row is selected. Bind `selectionValues` to $1 and $2. */
+export const isSelected = (row: string): string =>
+  `($1::jsonb IS NULL OR ${inScopeSql('$1', row, false)}) AND ($2::text IS NULL OR ${row}.process_id = $2::text)`;
+
+export function selectionValues({ scope, processId }: Selection): readonly unknown[] {
+  return [scope === null ? null : JSON.stringify(scope), processId];
+}
