@@ -33,7 +33,7 @@ import type { Transport } from '../engine/ports/transport.ts';
 import type { RaisedIncident } from '../engine/ports/work-event.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { scheduleConflicts } from '../engine/runs/schedule-conflicts.ts';
-import { createFollowUpLoop, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
+import { createFollowUpLoop } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
@@ -48,7 +48,6 @@ import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-lo
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
 import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
 import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
-import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown, listLiveDeployments } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { migrations } from '../engine/store/migration-list.ts';
@@ -65,11 +64,11 @@ import { takeStep } from './api/rest/operations/take-step.ts';
 import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
 import { dismissRemovedWorkers } from './api/tenants/refuse-removed.ts';
+import { createBackfills } from './backfills.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deploymentCommands } from './deployment-commands.ts';
-import { doubtBackfill, searchBackfill } from './instance-backfill.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
@@ -169,6 +168,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const deployer = createDeployer(deps, access, registry, transports, paths, wakeTimers);
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
   const addJob: AddJob = (job) => new SentJobs(services).add(job);
+  const repairParts = { database, registry, deployer, watch: loops.holds, access, log };
   const services: Services = {
     settings,
     database,
@@ -178,7 +178,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     ...intakeServices(intake, { database, registry, wakeTimers, wakeSignals: () => signals.wake() }, addJob),
     operations: { wake: () => operations.wake() },
     ...runServices(deps, { registry, deployer, intake, pull, scheduleLoop }),
-    deployments: deploymentCommands({ database, registry, deployer, watch: loops.holds, access, log }),
+    deployments: deploymentCommands({ ...repairParts, wakeBackfills: () => backfills.wake() }),
     relay,
     httpChannel: http.intake,
     transports,
@@ -190,14 +190,13 @@ export function assembleParts(deps: EngineDeps): Parts {
     heldSince: deps.heldSince,
   };
   const operations = new OperationLoop({ ...services, takeStep: (row) => takeStep(services, row) });
-  const registeredWorker = createRegisteredWorker(
-    deps,
-    { tasks: pull.tasks, deployments: registry },
-    replicaId,
-  );
+  const backfills = createBackfills(services);
+  const workerParts = { tasks: pull.tasks, deployments: registry };
+  const registeredWorker = createRegisteredWorker(deps, workerParts, replicaId);
   const { identity } = services;
   const parts = { identity, registry, intake, deployer, registeredWorker, transports, services, pull };
-  return { ...parts, background: backgroundServices(parts, { ...loops, scheduleLoop, operations }, health) };
+  const woken = { ...loops, scheduleLoop, operations, backfills };
+  return { ...parts, background: backgroundServices(parts, woken, health) };
 }
 
 /** An incident is also an event of its instance, and the relay raises some without a turn. */
@@ -224,7 +223,7 @@ function observeWork(
 /** This list is all that `engine.ts` knows of the loops, so no loop can be started and never stopped. */
 function backgroundServices(
   { services, intake, pull, deployer, registeredWorker }: Omit<Parts, 'background'>,
-  woken: Loops & Record<'scheduleLoop' | 'operations', Service>,
+  woken: Loops & Record<'scheduleLoop' | 'operations' | 'backfills', Service>,
   health: HealthWatch,
 ): BackgroundService[] {
   const { settings, database, log } = services;
@@ -261,7 +260,7 @@ function backgroundServices(
     { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },
-    { name: 'backfills', phase: 'producer', service: createBackfills(services), runsWhenHeld: true },
+    { name: 'backfills', phase: 'producer', service: woken.backfills, runsWhenHeld: true },
     {
       name: 'follow-ups',
       phase: 'producer',
@@ -318,16 +317,6 @@ function createIntake(
   if (simulation === undefined) return new Intake({ ...parts, tracer, sinks, keySecret });
   // A simulation has no jitter, so that it is repeatable. Tasks pass the outbox, where a scenario sees what was sent.
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5, hasRisingIds: true });
-}
-
-function createBackfills(services: Services): Service {
-  const { database, log } = services;
-  const backfills = new Map<string, Backfill>([
-    ['instance-search', searchBackfill(services)],
-    ['stored-doubts', doubtBackfill(services)],
-    [AUDIT_BACKFILL, (pass) => linkOldEntries(database, pass)],
-  ]);
-  return createBackfillLoop(database, backfills, log);
 }
 
 /** A commit wakes these loops when it has written rows for them. Only `health` goes by the clock alone. */

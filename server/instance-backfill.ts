@@ -1,9 +1,11 @@
-/** The backfills that read the snapshots of earlier releases, one instance at a time. Neither changes a snapshot. */
+/** The backfills that read the snapshots of stored instances, one at a time. None changes a snapshot. */
 import { EngineError } from '../base/engine-error.ts';
 import { activeElementsOf, businessKeyOf } from '../engine/commit/write/search-columns.ts';
+import { searchableValuesOf, searchedIn } from '../engine/commit/write/term-writes.ts';
 import { userTaskRows } from '../engine/commit/write/user-task-writes.ts';
 import { mayHaveStoredDoubts, WAKE_UP_ID } from '../engine/core/calls/stored-doubts.ts';
 import { summaryOf } from '../engine/deployments/version-summary.ts';
+import { processesOf } from '../engine/intake/instance-secrets.ts';
 import type { Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
 import {
@@ -11,6 +13,10 @@ import {
   listInstancesToFill,
   type BackfillRow,
 } from '../engine/store/instances/search-backfill.ts';
+import {
+  listSearchableInstances,
+  replaceSearchableValues,
+} from '../engine/store/instances/searchable-values.ts';
 import { insertMissingUserTasks } from '../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../engine/store/queries/instances.ts';
 import { wholeInstance, type WholeInstance } from '../engine/store/queries/whole-instance.ts';
@@ -20,6 +26,8 @@ import type { Services } from './api/services.ts';
 type Deps = Pick<Services, 'database' | 'deployments' | 'instances' | 'log'>;
 
 const BATCH_SIZE = 100;
+/** After this many tries, a busy instance is left to the next pass. The number is a guess. */
+const MAX_FILL_TRIES = 20;
 const NOTHING_TO_LIST = [
   'SUTRA.CORE.WAIT_GONE',
   'SUTRA.CORE.INSTANCE_ENDED',
@@ -45,10 +53,19 @@ export function doubtBackfill(deps: Deps): Backfill {
   });
 }
 
+/** Writes the typed values at the searchable paths anew. */
+export function valueBackfill(deps: Deps): Backfill {
+  return instanceBackfill(deps, ({ id }) => fillValues(deps, id), listSearchableInstances);
+}
+
 /** @param visit returns false if the instance must be visited again */
-function instanceBackfill(deps: Deps, visit: (row: BackfillRow) => Promise<boolean>): Backfill {
+function instanceBackfill(
+  deps: Deps,
+  visit: (row: BackfillRow) => Promise<boolean>,
+  list = listInstancesToFill,
+): Backfill {
   return async (pass) => {
-    const rows = await listInstancesToFill(deps.database, pass, BATCH_SIZE);
+    const rows = await list(deps.database, pass, BATCH_SIZE);
     let isWhole = true;
     // Instances are filled one at a time, which leaves connections for other work and keeps user tasks in order.
     for (const row of rows.filter(({ isWanted }) => isWanted)) {
@@ -67,6 +84,26 @@ function instanceBackfill(deps: Deps, visit: (row: BackfillRow) => Promise<boole
 async function readWhole({ database }: Deps, id: string): Promise<WholeInstance | null> {
   const row = await readInstance(database, id);
   return row === null ? null : wholeInstance(database, row);
+}
+
+/** A turn that changes no value writes no row. So if one comes in between, the instance is read again. */
+async function fillValues(deps: Deps, id: string): Promise<boolean> {
+  for (let tries = 0; tries < MAX_FILL_TRIES; tries += 1) {
+    const instance = await readWhole(deps, id);
+    if (instance === null) return true;
+    const { summary, snapshot } = instance;
+    const model = await deps.deployments.model(summary.deploymentId);
+    const searched = searchedIn(snapshot, await processesOf(deps, snapshot));
+    if (
+      await replaceSearchableValues(
+        deps.database,
+        summary,
+        searchableValuesOf(summary, searched, model ?? {}),
+      )
+    )
+      return true;
+  }
+  return false;
 }
 
 /** Returns false if the instance has changed meanwhile and must be read again. */

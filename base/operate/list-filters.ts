@@ -92,13 +92,25 @@ const byValue = {
     'path',
     'In variable',
     '--variable <path>',
-    'Where to look for `value`: a path into the variables, such as `order.orderId`.',
+    'Where to look for the value or the range: a path into the variables, such as `order.orderId`.',
   ),
   value: filter(
     'text',
     'Value',
     '--value <text>',
     'Only with this value in a variable, or as the business key or a correlation key. With `variable`, only there. A page may be short or empty before the last one.',
+  ),
+  valueFrom: filter(
+    'text',
+    'Value from',
+    '--value-from <bound>',
+    'Only with at least this number, date or instant in `variable`. An instant needs an offset.',
+  ),
+  valueTo: filter(
+    'text',
+    'Value up to',
+    '--value-to <bound>',
+    'Only with at most this number, date or instant in `variable`. A date includes its whole day in UTC.',
   ),
 };
 

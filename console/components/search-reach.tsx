@@ -26,8 +26,12 @@ const REACH: Readonly<Record<string, Reach>> = {
   '/admin/audit': (kept) => `An entry is kept for ${kept('auditMs')}.`,
 };
 
+const RANGE_RULE = 'A range includes its bounds, and a range of numbers matches no string.';
+
 /** These filters do not compare a whole value exactly. */
 const OWN_RULES: Readonly<Record<string, string>> = {
+  valueFrom: RANGE_RULE,
+  valueTo: RANGE_RULE,
   title: 'Any part of a title matches.',
   target: 'Any part of a target matches.',
   ends: 'An end matches by its whole name, code or id.',
@@ -53,7 +57,7 @@ export function SearchReach({ url, filter = {} }: { url: string; filter?: Query 
   const hasPeriod = Boolean(filter['createdAfter'] ?? filter['createdBefore']);
   const reach = given.length > 0 || hasPeriod ? REACH[url] : undefined;
   const retention = useApi<Retention>(reach ? '/sutra/retention' : null, 'never').data;
-  const ownRules = given.flatMap((name) => OWN_RULES[name] ?? []);
+  const ownRules = [...new Set(given.flatMap((name) => OWN_RULES[name] ?? []))];
   const sentences = [
     ...ownRules,
     given.some((name) => TEXT_FILTERS.has(name) && !(name in OWN_RULES)) &&

@@ -40,9 +40,13 @@ interface ListProps<Row> {
   noun: string;
 }
 
-/** A paged list, or a search if the filter has a value. */
+export function isSearch({ value, valueFrom, valueTo }: Query): boolean {
+  return [value, valueFrom, valueTo].some(Boolean);
+}
+
+/** A paged list, or a search if the filter has a value or a range. */
 export function SearchableTable<Row extends object>(props: ListProps<Row>) {
-  if (!props.filter['value']) return <PagedTable {...props} />;
+  if (!isSearch(props.filter)) return <PagedTable {...props} />;
   return <SearchResults key={withQuery(props.url, props.filter)} {...props} />;
 }
 
@@ -123,7 +127,7 @@ function Report({ search, foundCount, noun }: { search: ValueSearch; foundCount:
   const { variable, value, indexedPaths, isHidden, scannedCount, reachedAt, isComplete } = search;
   const backTo = isComplete || reachedAt === null ? '' : `, as far as ${formatInstant(reachedAt)}`;
   const sentences = [
-    `Looked for “${value}” in ${variable ?? 'business keys, correlation keys and all variables'}.`,
+    `Looked for ${value === null ? 'the range' : `“${value}”`} in ${variable ?? 'business keys, correlation keys and all variables'}.`,
     indexedPaths.length > 0 && `Used the index of ${indexedPaths.join(', ')}.`,
     scannedCount > 0 && `Read ${plural(scannedCount, noun)} one by one${backTo}.`,
     isHidden &&

@@ -104,10 +104,13 @@ function Content({
   );
 }
 
-/** Splits a search such as `order.orderId=4711` into variable and value. A trailing `=`, as in base64, belongs to the value. */
+const FILTER_BY_OPERATOR: Readonly<Record<string, string>> = { '>=': 'valueFrom', '<=': 'valueTo' };
+
+/** Splits a search such as `order.orderId=4711` or `order.total>=100`. A trailing `=`, as in base64, belongs to the value. */
 function searchOf(text: string): Query {
-  const [, variable, value = text] = /^([\p{L}_][\p{L}\p{N}_.-]*)\s*=\s*([^=\s].*)$/u.exec(text) ?? [];
-  return { value, variable };
+  const [, variable, operator = '=', value = text] =
+    /^([\p{L}_][\p{L}\p{N}_.-]*)\s*([<>]?=)\s*([^=\s].*)$/u.exec(text) ?? [];
+  return { [FILTER_BY_OPERATOR[operator] ?? 'value']: value, variable };
 }
 
 function SearchBox() {

@@ -178,6 +178,8 @@ export interface PackageModel {
   readonly defaultsThatJobsLack?: readonly string[];
   /** The values at these paths into variables are indexed for search. */
   readonly searchable?: readonly string[];
+  /** The values at these searchable paths stay readable under encryption. */
+  readonly plainPaths?: readonly string[];
   /** The package's processes declare these variables as subject keys. */
   readonly subjectKeys?: readonly string[];
   /** This maps a process id to the milliseconds for which its ended instances are kept. The default is the operator's. */

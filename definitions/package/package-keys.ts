@@ -1,4 +1,5 @@
 /** The keys of `package.yaml` other than the labels. */
+import { quoteText } from '../../base/quote-text.ts';
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import {
@@ -9,12 +10,12 @@ import {
   type Filled,
   type PartialValues,
 } from '../notations/yaml/forms.ts';
-import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
+import { mapOf, placed, shortOrLong, type Kind } from '../notations/yaml/kinds.ts';
 import { anything, choice, flag, integer, matching, text, textList } from '../notations/yaml/scalars.ts';
 import { DIALECTS } from '../vendors/stated-dialect.ts';
 import type { TranslateOptions } from '../vendors/translate.ts';
 import { calendars } from './calendars.ts';
-import { MAX_SEARCHABLE_PATHS } from './searchable.ts';
+import { MAX_SEARCHABLE_PATHS, type SearchablePath, type SearchablePaths } from './searchable.ts';
 
 const audit: Kind<boolean> = {
   ...flag,
@@ -47,11 +48,47 @@ const environment = textList(
   'environment must be a list of the names of variables, such as [BROKER_HOST]; none may begin with SUTRA_',
 );
 
-const searchable = textList(
-  isValuePath,
-  `searchable must be a list of at most ${MAX_SEARCHABLE_PATHS} paths, such as [order.orderId]`,
-  { maxItems: MAX_SEARCHABLE_PATHS, itemRule: `a path of searchable must be ${PATH_RULE}` },
+const searchablePath: Kind<string> = {
+  ...text,
+  read: (value) =>
+    typeof value.scalar === 'string' && isValuePath(value.scalar)
+      ? value.scalar
+      : value.invalid(`a path of searchable must be ${PATH_RULE}`),
+};
+
+const searchableEntry = shortOrLong(
+  searchablePath,
+  form({
+    path: required(searchablePath, 'The path, such as `order.orderId`.'),
+    plain: optional(
+      flag,
+      'Whether its values stay readable under encryption, for ranges and reports. Default: false.',
+    ),
+  }),
 );
+
+const searchable: Kind<SearchablePaths> = {
+  what: 'a list',
+  schema: { type: 'array', items: searchableEntry.schema },
+  read: (value) => {
+    const items = value.items(() => value.what);
+    if (items === null || items.length > MAX_SEARCHABLE_PATHS)
+      return value.invalid(
+        `searchable must be a list of at most ${MAX_SEARCHABLE_PATHS} paths, such as [order.orderId]`,
+      );
+    const paths = new Map<string, SearchablePath>();
+    for (const item of items) {
+      const entry = searchableEntry.read(item, null);
+      if (entry === null) continue;
+      const path = typeof entry === 'string' ? entry : entry.path;
+      const isPlain = typeof entry !== 'string' && entry.plain === true;
+      if (paths.get(path)?.isPlain === !isPlain)
+        item.invalid(`searchable lists ${quoteText(path)} both as plain and as not plain`);
+      paths.set(path, { place: item.place(), isPlain });
+    }
+    return paths;
+  },
+};
 
 const listeners = choice(['refuse', 'ignore', 'ignore-unsupported']);
 

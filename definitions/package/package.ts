@@ -296,8 +296,10 @@ function declarationsOf(
   const subjects = [...processes.values()]
     .flatMap(({ variables }) => [...variables.values()])
     .filter((each) => each.isSubjectKey === true);
+  const plainPaths = [...searchable].filter(([, { isPlain }]) => isPlain).map(([path]) => path);
   return {
     ...(searchable.size > 0 && { searchable: [...searchable.keys()] }),
+    ...(plainPaths.length > 0 && { plainPaths }),
     ...(subjects.length > 0 && { subjectKeys: [...new Set(subjects.map(({ name }) => name))] }),
     ...(retention.size > 0 && { retention }),
     ...(versions && { versions }),

@@ -129,6 +129,7 @@ export class Deployer {
       id: model.deploymentId,
       files: model.files,
       searchable: model.searchable,
+      plainPaths: model.plainPaths,
       storeTables,
       retention: model.retention,
       versions: model.versions,

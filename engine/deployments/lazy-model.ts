@@ -23,6 +23,7 @@ const COMPILED_MEMBERS: Record<Exclude<keyof PackageModel, keyof PackageHead | k
   isOriginalFormat: true,
   services: true,
   searchable: true,
+  plainPaths: true,
   versions: true,
   stores: true,
   processes: true,

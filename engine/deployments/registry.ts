@@ -164,6 +164,11 @@ export class DeploymentRegistry implements Service {
     await this.#syncing?.catch(() => undefined);
   }
 
+  /** Every replica has learnt of a change after this time. */
+  get graceMs(): number {
+    return this.#options.retireGraceMs ?? defaultGraceMs(this.#options.pollIntervalMs);
+  }
+
   live(): readonly LiveDeployment[] {
     return this.#live;
   }
@@ -520,9 +525,9 @@ export class DeploymentRegistry implements Service {
     const isOneDraining =
       this.#live.some(isDraining) || this.holds.unreadable.some(({ state }) => state === 'draining');
     if (this.#options.isHeld === true || !isOneDraining) return;
-    const { database, pollIntervalMs, retireGraceMs = defaultGraceMs(pollIntervalMs) } = this.#options;
+    const { database } = this.#options;
     const { keptIds } = await this.#bound.keep();
-    for (const deploymentId of await retireDeployments(database, retireGraceMs, keptIds)) {
+    for (const deploymentId of await retireDeployments(database, this.graceMs, keptIds)) {
       this.#options.log.info('deployment-retired', { deploymentId });
     }
   }

@@ -25,12 +25,17 @@ export type Backfill = (pass: BackfillPass, signal: AbortSignal) => Promise<Fill
 /** The loop pauses between batches to leave the database to other work. The length is a guess. */
 const PAUSE_MS = 20;
 
+export interface BackfillLoop extends Service {
+  /** Call it after adding a row to the table `backfill`. */
+  wake(): void;
+}
+
 /** The keys of `backfills` are the names of their rows in the table `backfill`. */
 export function createBackfillLoop(
   database: Database,
   backfills: ReadonlyMap<string, Backfill>,
   log: Log,
-): Service {
+): BackfillLoop {
   const stopping = new AbortController();
   const loop = new WakeLoop({
     firstDelayMs: 0,
@@ -49,6 +54,7 @@ export function createBackfillLoop(
   });
   return {
     start: () => loop.start(),
+    wake: () => loop.wake(),
     stop: () => {
       stopping.abort();
       return loop.stop();

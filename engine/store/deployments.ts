@@ -39,6 +39,8 @@ export interface NewDeployment {
   readonly files: readonly DeploymentFile[];
   /** The variable paths by which the deployment's instances are indexed for search. */
   readonly searchable?: readonly string[] | undefined;
+  /** Those of the paths whose values stay readable under encryption. */
+  readonly plainPaths?: readonly string[] | undefined;
   /** Maps the name of each declared data store to its table. */
   readonly storeTables?: ReadonlyMap<string, StoreTable>;
   /** Maps a process id to the retention of its instances, in milliseconds. */
@@ -89,10 +91,10 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, format, searchable, retention, store_tables, versions, sends_notices, state,
-  drained_at)
+INSERT INTO deployment (id, tenant, module, version, format, searchable, retention, store_tables, versions, sends_notices,
+  plain_paths, state, drained_at)
 VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, $9::jsonb, $10::boolean,
-  'draining', now())
+  $11::text[], 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -182,6 +184,7 @@ export function insertDeployment(
       storeTables?.size ? JSON.stringify([...storeTables]) : null,
       versions === undefined ? null : JSON.stringify(Object.fromEntries(versions)),
       deployment.sendsNotices === true,
+      deployment.plainPaths ?? null,
     ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [

@@ -68,7 +68,7 @@ export const RAISE_REVISION = {
   text: `
 UPDATE deployment
 SET revision = revision + 1, checked_files = '', searchable = $4::text[], retention = $5::jsonb, store_tables = $6::jsonb,
-  sends_notices = $7::boolean
+  sends_notices = $7::boolean, plain_paths = $8::text[]
 WHERE id = $1::text AND revision = $2::integer AND (state = 'active') = $3::boolean
 RETURNING id`,
 };
@@ -96,7 +96,7 @@ FROM unnest($2::text[], $3::bytea[]) AS f (path, content)`,
 export async function replaceRunnableFiles(
   transaction: StatementRunner,
   before: RepairTarget,
-  { id, files, searchable, retention, storeTables, sendsNotices }: NewDeployment,
+  { id, files, searchable, plainPaths, retention, storeTables, sendsNotices }: NewDeployment,
 ): Promise<boolean> {
   await transaction.run(LOCK_MODULE, [id]);
   const raised = await transaction.run(RAISE_REVISION, [
@@ -107,6 +107,7 @@ export async function replaceRunnableFiles(
     retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
     storeTables?.size ? JSON.stringify([...storeTables]) : null,
     sendsNotices === true,
+    plainPaths ?? null,
   ]);
   if (raised.length === 0) return false;
   await transaction.run(DELETE_RUNNABLE_FILES, [id]);

@@ -35,6 +35,8 @@ async def list_instances(
     id_suffix: str | None = None,
     variable: str | None = None,
     value: str | None = None,
+    value_from: str | None = None,
+    value_to: str | None = None,
     tenant: str | None = None,
     module: str | None = None,
     waits: bool | None = None,
@@ -66,6 +68,8 @@ async def list_instances(
         idSuffix=id_suffix,
         variable=variable,
         value=value,
+        valueFrom=value_from,
+        valueTo=value_to,
         limit=limit,
         cursor=cursor,
     )

@@ -59,6 +59,24 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByRole('heading', { name: '4711' }).waitFor();
     });
 
+    it('finds by a range, from the search box and from the filters', async (test) => {
+      await admin.deploy({
+        'package.yaml': 'labels: { tenant: test, module: fees, version: 1.0.0 }\nsearchable: [fee]',
+        'flows/charge.yaml': 'steps: [{ set: { done: true } }]',
+      });
+      for (const fee of [5, 50, 500])
+        await admin.post('/sutra/processes/charge/start', { variables: { fee } });
+      const { page, see, checkAccessibility } = await tabOf(test, '');
+      await page.getByRole('searchbox').fill('fee >= 50');
+      await page.keyboard.press('Enter');
+      await see('2 instances found. Looked for the range in fee. Used the index of fee.');
+      await page.getByRole('button', { name: 'More filters' }).click();
+      await page.getByLabel('Value up to').fill('60');
+      await page.keyboard.press('Enter');
+      await see('1 instance found. Looked for the range in fee.');
+      await checkAccessibility();
+    });
+
     it('finds an instance by a further filter and by its short id, and moves and fires its timer', async (test) => {
       await admin.deploy({
         'package.yaml': 'labels: { tenant: test, module: naps, version: 1.0.0 }',

@@ -46,6 +46,8 @@ const OPTIONS = {
     'idSuffix',
     'variable',
     'value',
+    'valueFrom',
+    'valueTo',
     'waits',
     'partial',
   ],

@@ -28,6 +28,9 @@ export interface InstanceListOptions extends InstanceFilter {
   /** The path at which to look for `value`, such as `order.orderId`. */
   readonly variable?: string;
   readonly value?: string;
+  /** The bounds of a range at `variable`, which belong to it: numbers, dates, or instants with an offset. */
+  readonly valueFrom?: string;
+  readonly valueTo?: string;
   /** Adds `waitsAt` to each instance. */
   readonly waits?: boolean;
   /** Lets the engine end a page early in a large table. */

@@ -1521,7 +1521,7 @@ export type UserTaskPage = {
 
 export type ValueSearch = {
   variable: string | null;
-  value: string;
+  value: string | null;
   indexedPaths: ReadonlyArray<string>;
   isHidden: boolean;
   scannedCount: number;

@@ -7,7 +7,7 @@ import { useCan } from '../../api/session.ts';
 import { useApi, useLoad } from '../../api/use-api.ts';
 import { formatCount, plural, shortId } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
-import { SearchableTable } from '../../components/searched-table.tsx';
+import { isSearch, SearchableTable } from '../../components/searched-table.tsx';
 import { Table, type Column } from '../../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
 import { factLine } from './case-facts.tsx';
@@ -154,7 +154,7 @@ export function TaskTable({ filter, openId }: { filter: Query; openId: string })
 /** A search by value reports its own count. */
 export function TaskCount({ filter }: { filter: Query }) {
   const url = withQuery(TASKS, { ...filter, limit: 1, partial: true, withCount: true });
-  const { count, isCountCut } = useApi<UserTaskPage>(filter['value'] ? null : url).data ?? {};
+  const { count, isCountCut } = useApi<UserTaskPage>(isSearch(filter) ? null : url).data ?? {};
   if (count === undefined) return null;
   return <Status value={isCountCut === true ? `${formatCount(count)}+ tasks` : plural(count, 'task')} />;
 }

@@ -59,21 +59,17 @@ export function matching(pattern: RegExp, message: string): Kind<string> {
 }
 
 /** Creates the reader of a list of strings, each with its place. `rule` is the error for any other value. */
-export function textList(
-  isItem: (item: string) => boolean,
-  rule: string,
-  { itemRule = rule, maxItems = Infinity }: { itemRule?: string; maxItems?: number } = {},
-): Kind<ReadonlyMap<string, Place>> {
+export function textList(isItem: (item: string) => boolean, rule: string): Kind<ReadonlyMap<string, Place>> {
   return {
     what: 'a list',
     schema: { type: 'array', items: text.schema },
     read: (value) => {
       const items = value.items(() => value.what);
-      if (items === null || items.length > maxItems) return value.invalid(rule);
+      if (items === null) return value.invalid(rule);
       const places = new Map<string, Place>();
       for (const item of items) {
         if (typeof item.scalar === 'string' && isItem(item.scalar)) places.set(item.scalar, item.place());
-        else item.invalid(itemRule);
+        else item.invalid(rule);
       }
       return places;
     },

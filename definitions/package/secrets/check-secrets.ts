@@ -184,7 +184,7 @@ export function checkSearchable(
 ): readonly Finding[] {
   const select = (traces: Traces, key: string): Traces =>
     derivation.names.has(key) ? [traceOf(key, VISIBLE)] : inField(traces, key);
-  return [...(readIdentity(files, undefined).searchable ?? [])].flatMap(([path, place]): Finding[] => {
+  return [...(readIdentity(files, undefined).searchable ?? [])].flatMap(([path, { place }]): Finding[] => {
     const [name = '', ...fields] = path.split('.');
     const readers = [...processes.values()].map((process) => derivation.variablesOf(process));
     // A process that only shares the package's declared names has no such variable to search.

@@ -21,6 +21,7 @@ import { readDeploymentFiles } from '../../store/deployments.ts';
 import { afterCommit } from '../../store/driver/connection-errors.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { countHeldInstances } from '../../store/holds.ts';
+import { restartValueBackfill } from '../../store/instances/searchable-values.ts';
 import { recordRetentions } from '../../store/maintenance/retentions.ts';
 import { followActivation } from '../../store/notices.ts';
 import { readRepairTarget, replaceRunnableFiles, type RepairTarget } from '../../store/runnable-files.ts';
@@ -42,6 +43,7 @@ export interface RepairOptions {
   readonly registry: DeploymentRegistry;
   readonly deployer: Deployer;
   readonly watch: HoldWatch;
+  readonly wakeBackfills: () => void;
   readonly access: PackageAccess;
   readonly log: Log;
 }
@@ -96,11 +98,15 @@ export async function repairDeployment(
     id: deploymentId,
     files: model.files,
     searchable: model.searchable,
+    plainPaths: model.plainPaths,
     retention: model.retention,
     storeTables: await prepareStores(database, access, model),
     sendsNotices: model.noticeChannel !== undefined,
   };
   await database.transaction(async (transaction) => {
+    // The files decide which values are hidden or plain, also in the instances of other modules that call their processes.
+    // The backfill waits until no replica writes by the earlier files.
+    await restartValueBackfill(transaction, target.tenant, registry.graceMs);
     if (!(await replaceRunnableFiles(transaction, target, stored)))
       throw refusal(deploymentId, 'it was changed at the same time; download its files again');
     await recordContracts(transaction, model);
@@ -110,7 +116,7 @@ export async function repairDeployment(
   });
   const revision = target.revision + 1;
   options.log.info('deployment-repaired', { deploymentId, revision });
-  await deployer.published();
+  await deployer.published().finally(options.wakeBackfills);
   const { count } = await afterCommit(
     options.watch.check().then(() => countHeldInstances(database, deploymentId)),
   );

@@ -11,6 +11,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
+import { deleteReadableValues, restartValueBackfill } from '../instances/searchable-values.ts';
 import { AesCipher } from './aes-cipher.ts';
 import { awaitWriters, guardTables, readKeyState, writeKeyState, type KeyState } from './key-state.ts';
 import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';
@@ -62,6 +63,7 @@ export async function rekey(database: Database, options: RekeyOptions): Promise<
   const cipher = new AesCipher(state.marker, keys, options.log);
   database.useCipher(cipher);
   await awaitWriters(database);
+  if (target !== NO_KEY) await deleteReadableValues(database);
   const rewriters = new Map(PAYLOAD_TABLES.map((table) => [table.name, new TableRewriter(table, cipher)]));
   let doneCount = 0;
   let counts = await countPending(database, [...rewriters.values()]);
@@ -102,7 +104,12 @@ async function retireOthers(database: Database, keys: Keys): Promise<KeyState> {
 
 async function releaseOthers(database: Database, state: KeyState, [target]: Keys): Promise<void> {
   const needed = neededWith([], target);
-  if (await writeKeyState(database, { ...state, needed, hasPlain: target === NO_KEY })) return;
+  const isWritten = await database.transaction(async (transaction) => {
+    // Without encryption, every searchable path has rows again.
+    if (target === NO_KEY && state.needed.length > 0) await restartValueBackfill(transaction, null, 0);
+    return writeKeyState(transaction, { ...state, needed, hasPlain: target === NO_KEY });
+  });
+  if (isWritten) return;
   const now = await readKeyState(database);
   // Another run with the same key has finished first.
   if (now.needed.join() === needed.join()) return;

@@ -41,10 +41,11 @@ export async function insertTerms(
   ]);
 }
 
-/** Uses `instance_term_pkey`. */
+/** Also deletes the typed values. Uses the primary keys. */
 export const DELETE_TERMS = {
   name: 'delete_terms',
   text: `
+WITH typed AS (DELETE FROM searchable_value WHERE instance_id = ANY($1::uuid[]))
 DELETE FROM instance_term
 WHERE instance_id = ANY($1::uuid[])`,
 };

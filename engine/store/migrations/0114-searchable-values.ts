@@ -3,7 +3,7 @@
  *
  * Shape: a row for each value, written and deleted with the hashes in `instance_term`. Equal items of a list have a row each, so
  * that sums are right. The values are readable. So a hidden one has no row, and under encryption only those have one whose path
- * the package declares plain.
+ * the package declares plain. A backfill writes the rows of the instances that are already stored.
  *
  * Rejected: a column for each path, which would make a deployment change the schema; and an index on `text_value`, which cannot
  * hold a long string. A search for an equal value uses the hashes.
@@ -37,4 +37,6 @@ CREATE TABLE searchable_value (
 -- The searches in queries/value-ranges.ts.
 CREATE INDEX searchable_value_number ON searchable_value (tenant, path, number_value, instance_id) WHERE number_value IS NOT NULL;
 CREATE INDEX searchable_value_time ON searchable_value (tenant, path, time_value, instance_id) WHERE time_value IS NOT NULL;
+
+INSERT INTO backfill (name, format) SELECT 'searchable-values', 9 WHERE EXISTS (SELECT FROM deployment WHERE searchable IS NOT NULL);
 `;

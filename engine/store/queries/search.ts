@@ -17,12 +17,14 @@ import {
   type Page,
   type PageRequest,
 } from './list.ts';
+import { idsInRangeSql, listIdsInRange, listIdsInRangeAmong, type RangeLookup } from './value-ranges.ts';
 
 export interface SearchedDeployment {
   readonly id: string;
   readonly tenant: string;
   readonly module: string;
   readonly searchable: readonly string[];
+  readonly plainPaths: readonly string[];
 }
 
 /**
@@ -32,7 +34,7 @@ export interface SearchedDeployment {
 export const LIST_SEARCHED_DEPLOYMENTS: Statement = {
   name: 'list_searched_deployments',
   text: `
-SELECT d.id, d.tenant, d.module, COALESCE(d.searchable, '{}') AS searchable
+SELECT d.id, d.tenant, d.module, COALESCE(d.searchable, '{}') AS searchable, COALESCE(d.plain_paths, '{}') AS "plainPaths"
 FROM deployment AS d
 WHERE d.state <> 'retired'
   OR d.retired_at + interval '1 hour' >= (SELECT ended_at FROM instance WHERE ended_at > '-infinity' ORDER BY ended_at LIMIT 1)
@@ -48,6 +50,8 @@ export interface Lookup {
   readonly termIds: readonly string[];
   /** A business key, or the value of an alias. */
   readonly key: string | null;
+  /** A lookup with a range has no terms and no key. */
+  readonly range?: RangeLookup;
 }
 
 export const HAS_NEEDED_KEYS: Statement = {
@@ -87,7 +91,11 @@ LIMIT $3::integer`,
 };
 
 /** Builds the SQL condition that the column `instance_id` names an instance that the lookup finds. */
-export function isIndexedSql({ termIds: ids, key }: Lookup): readonly [string, ...Knex.RawBinding[]] {
+export function isIndexedSql({ termIds: ids, key, range }: Lookup): readonly [string, ...Knex.RawBinding[]] {
+  if (range !== undefined) {
+    const [inRange, ...values] = idsInRangeSql(range);
+    return [`instance_id IN (${inRange})`, ...values];
+  }
   const byTerm = `SELECT instance_id FROM instance_term WHERE id = ANY (?::text[]) AND id <> ''`;
   if (key === null) return [`instance_id IN (${byTerm})`, [...ids]];
   return [`instance_id IN (${byTerm} UNION ALL ${IDS_BY_KEY})`, [...ids], key, key];
@@ -147,6 +155,8 @@ async function listHits(
   before: string,
   limit: number,
 ): Promise<string[]> {
+  if (lookup.range !== undefined)
+    return (await listIdsInRange(database, lookup.range, before, limit)).map(({ id }) => id);
   const found = await Promise.all([
     database.run<{ id: string }>(LIST_INDEXED_IDS, [lookup.termIds, before, limit]),
     lookup.key === null ? [] : listKeyedIds(database, lookup.key, before, limit),
@@ -233,5 +243,8 @@ export async function measureCandidates(
 ): Promise<ReadonlyMap<string, number>> {
   const values = [ids, without?.termIds ?? [], without?.key ?? null];
   const rows = await database.run<{ id: string; bytes: number }>(MEASURE_CANDIDATES, values);
-  return new Map(rows.map(({ id, bytes }) => [id, bytes]));
+  const sizes = new Map(rows.map(({ id, bytes }) => [id, bytes]));
+  if (without?.range !== undefined)
+    for (const { id } of await listIdsInRangeAmong(database, without.range, ids)) sizes.delete(id);
+  return sizes;
 }

@@ -56,7 +56,14 @@ export function findInstances(
 async function findCandidates(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { variable, value, ends: end, ...same }: InstanceQuery & Pick<InstanceFilter, 'isLive' | 'isInIdOrder'>,
+  {
+    variable,
+    value,
+    valueFrom,
+    valueTo,
+    ends: end,
+    ...same
+  }: InstanceQuery & Pick<InstanceFilter, 'isLive' | 'isInIdOrder'>,
   page: PageRequest,
   ids: readonly string[] | null,
 ): Promise<SearchPage<InstanceSummary>> {
@@ -64,7 +71,7 @@ async function findCandidates(
   requireWholeAlias(same.aliasName, same.aliasValue);
   const ends = end === null ? null : await resolveEnd(services, scope, same, end);
   const filter = { scope, ...same, ends, ids: ids ?? same.ids };
-  const wanted = valueQueryOf({ variable, value });
+  const wanted = valueQueryOf({ variable, value, valueFrom, valueTo });
   if (wanted === null) return listInstances(database, filter, page);
   const list: SearchedList<InstanceCandidate, InstanceSummary> = {
     concerns: deploymentsWithin(scope, filter),

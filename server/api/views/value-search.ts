@@ -1,10 +1,11 @@
 /**
- * Finds the rows of a list whose instance holds a value. See docs/reference/operate.md.
+ * Finds the rows of a list whose instance holds a value, or one within a range. See docs/reference/operate.md.
  *
  * F1 A match is decided on the instance as operators are shown it, so a hidden value never matches. The index only names
  *    candidates, and nothing in the answer counts them.
  * F2 A search has two stages. The first reads the instances that an index finds. The second scans those that no index covers,
- *    and leaves out the first stage's. The cursor names the stage, and is null only when both are done.
+ *    and leaves out the first stage's. The cursor names the stage, and is null only when both are done. A search that has begun
+ *    without an index keeps scanning all instances, even if an index becomes usable.
  * F3 One request works for a bounded time, and holds one chunk of instances in memory.
  */
 import { numberLiteral, readNumberLiteral } from '../../../definitions/data/values/number-literal.ts';
@@ -17,6 +18,7 @@ import { marksOf } from '../../../engine/core/secrets/snapshot-marks.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { processesOf, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
+import { readValueCoverage } from '../../../engine/store/instances/searchable-values.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import {
   readInstances,
@@ -38,16 +40,17 @@ import {
   type Lookup,
   type SearchedDeployment,
 } from '../../../engine/store/queries/search.ts';
+import type { ValueRange } from '../../../engine/store/queries/value-ranges.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
+import { isInRange } from './value-range.ts';
 
-export interface ValueQuery {
+export type ValueQuery = {
   /** Null searches every variable at any depth, the business key and the aliases. */
   readonly variable: string | null;
-  readonly value: string;
-}
+} & ({ readonly value: string } | { readonly value: null; readonly range: ValueRange });
 
 /** The report that comes with each page of results. `ValueSearch` in the OpenAPI document describes the fields. */
-export interface SearchReport extends ValueQuery {
+export interface SearchReport extends Pick<ValueQuery, 'variable' | 'value'> {
   readonly indexedPaths: readonly string[];
   readonly isHidden: boolean;
   readonly scannedCount: number;
@@ -63,7 +66,7 @@ export interface SearchPage<Row> extends Page<Row> {
 /** A list that can be searched. Its two readers give rows in the list's order, with its other filters applied. */
 export interface SearchedList<Row extends Candidate, Result> {
   /** Whether the list's rows can belong to instances of this deployment. */
-  readonly concerns: (deployment: Omit<SearchedDeployment, 'searchable'>) => boolean;
+  readonly concerns: (deployment: Pick<SearchedDeployment, 'id' | 'tenant' | 'module'>) => boolean;
   /** Reads the rows that an index finds. It is null for a list that is short enough to be scanned. */
   readonly indexed: ((lookup: Lookup, page: PageRequest) => Promise<Candidates<Row>>) | null;
   /** Reads the rows to scan. @param deploymentIds limits the scan to these deployments, unless it is null */
@@ -81,7 +84,7 @@ const BUDGET_AFTER_HIT_MS = 50;
 const BATCH_ROWS = 250;
 
 const CURSOR = 'search';
-type Stage = 'indexed' | 'scanned';
+type Stage = 'indexed' | 'scanned' | 'all';
 
 interface Position {
   readonly stage: Stage;
@@ -118,9 +121,9 @@ export async function searchList<Row extends Candidate, Result>(
   { limit, cursor }: PageRequest,
 ): Promise<SearchPage<Result>> {
   const startedAt = performance.now();
-  const plan = list.indexed === null ? SCAN_ALL : await planOf(deps, list, query);
-  const rows: Result[] = [];
   let position: Position | null = positionOf(cursor);
+  const plan = list.indexed === null || position.stage === 'all' ? SCAN_ALL : await planOf(deps, list, query);
+  const rows: Result[] = [];
   let [scannedCount, budgetMs] = [0, BUDGET_MS];
   let reachedAt: Date | null = null;
   for await (const step of stepsOf(deps, list, query, plan, position)) {
@@ -139,7 +142,8 @@ export async function searchList<Row extends Candidate, Result>(
     rows,
     nextCursor: position && encodeCursor(CURSOR, [position.stage, position.cursor ?? '']),
     search: {
-      ...query,
+      variable: query.variable,
+      value: query.value,
       indexedPaths: plan.indexedPaths,
       isHidden: isHidden(deps, list, query),
       scannedCount,
@@ -151,16 +155,18 @@ export async function searchList<Row extends Candidate, Result>(
 
 function positionOf(cursor: string | null): Position {
   if (cursor === null) return { stage: 'indexed', cursor: null };
-  const [stage, inner] = decodeCursor(CURSOR, cursor, [/^(?:indexed|scanned)$/, /^[\w-]*$/]);
+  const [stage, inner] = decodeCursor(CURSOR, cursor, [/^(?:indexed|scanned|all)$/, /^[\w-]*$/]);
   return { stage: stage as Stage, cursor: inner || null };
 }
 
 async function planOf(
   { database }: SensitiveDeps,
   { concerns }: Pick<SearchedList<never, never>, 'concerns'>,
-  { variable, value }: ValueQuery,
+  query: ValueQuery,
 ): Promise<Plan> {
   const deployments = (await listSearchedDeployments(database)).filter(concerns);
+  if (query.value === null) return rangePlanOf(database, deployments, query.variable, query.range);
+  const { variable, value } = query;
   const declared = new Map<string, { tenant: string; path: string }>();
   for (const { tenant, searchable } of deployments)
     for (const path of searchable)
@@ -174,6 +180,25 @@ async function planOf(
     .filter(({ searchable }) => !searchable.includes(variable))
     .map(({ id }) => id);
   return { lookup: await lookupOf(database, terms, null), indexedPaths, unindexed };
+}
+
+async function rangePlanOf(
+  database: SensitiveDeps['database'],
+  deployments: readonly SearchedDeployment[],
+  path: string | null,
+  range: ValueRange,
+): Promise<Plan> {
+  const { isEncrypted, isFilling } = await readValueCoverage(database);
+  if (path === null || isFilling) return SCAN_ALL;
+  const hasRows = ({ searchable, plainPaths }: SearchedDeployment): boolean =>
+    (isEncrypted ? plainPaths : searchable).includes(path);
+  const tenants = [...new Set(deployments.filter(hasRows).map(({ tenant }) => tenant))];
+  if (tenants.length === 0) return SCAN_ALL;
+  return {
+    lookup: { termIds: [], key: null, range: { ...range, tenants, path } },
+    indexedPaths: [path],
+    unindexed: deployments.filter((each) => !hasRows(each)).map(({ id }) => id),
+  };
 }
 
 function isHidden(
@@ -197,7 +222,8 @@ async function* stepsOf<Row extends Candidate, Result>(
   start: Position,
 ): AsyncGenerator<Step<Result>> {
   const { indexed } = list;
-  const scanStart: Position | null = unindexed?.length === 0 ? null : { stage: 'scanned', cursor: null };
+  const scanStart: Position | null =
+    unindexed?.length === 0 ? null : { stage: lookup === null ? 'all' : 'scanned', cursor: null };
   let at: Position | null = start.stage === 'indexed' && lookup === null ? scanStart : start;
   while (at !== null) {
     const { stage, cursor }: Position = at;
@@ -257,7 +283,7 @@ function textsOf(value: string): readonly string[] {
 
 /** Most instances do not have the value anywhere in their text, and need not be parsed. */
 function mayMatch({ snapshot, largeValues, businessKey }: InstanceRow, { value }: ValueQuery): boolean {
-  if (snapshot === null || largeValues === null || businessKey === value) return true;
+  if (value === null || snapshot === null || largeValues === null || businessKey === value) return true;
   // Release 0.1.0 spelled numbers with many digits in another way.
   if (typeof (readNumberLiteral(value) ?? 0) !== 'number') return true;
   const stored = [snapshot, ...Object.values(largeValues)];
@@ -266,7 +292,10 @@ function mayMatch({ snapshot, largeValues, businessKey }: InstanceRow, { value }
   );
 }
 
-export function hasValue(variables: Context | null, { variable, value }: ValueQuery): boolean {
+export function hasValue(variables: Context | null, query: ValueQuery): boolean {
+  if (query.value === null)
+    return someLeafAt(variables, query.variable, (leaf) => isInRange(leaf, query.range));
+  const { variable, value } = query;
   const [, asNumber = value] = textsOf(value);
   return someLeafAt(
     variables,

@@ -26,6 +26,14 @@ for (const target of anyDatabase()) {
     );
     assert.deepEqual([rest.instances.map(({ id }) => id), rest.search.isComplete], [[ids[2]], true]);
 
+    const inRange = await sutra(
+      'instance list --variable order.orderId --value-from -1 --value-to 4710.5 --json',
+    );
+    assert.deepEqual(
+      JSON.parse(inRange.stdout).instances.map(({ id }) => id),
+      [ids[0]],
+    );
+
     const { stdout } = await sutra('instance timings order --period PT1H');
     assert.match(
       stdout,

@@ -109,6 +109,16 @@ if (hasRelease('0.8.0'))
         for (const name of ['named', 'watched']) await clientOf(name).start();
         await clientOf('secret').start({ card: '4111111111111111' });
         assert.equal((await site.sql('SELECT FROM instance_term')).length, 1);
+        await clientOf('fees').deploy(
+          packageOf('fees', 'steps: [{ call: fees, output: done }]', 'searchable: [fee]\n'),
+        );
+        ids.endedFee = await clientOf('fees').start({ fee: 12.5 });
+        await clientOf('fees').work();
+        ids.runningFee = await clientOf('fees').start({ fee: 40 });
+        await clientOf('mixed').deploy(
+          packageOf('mixed', SECRET.replace('call: secret', 'call: mixed'), 'searchable: [fee]\n'),
+        );
+        await clientOf('mixed').start({ card: '4111111111111111', fee: 13 });
         assert.equal(await publish('m-1'), 200);
         dryRun = await sutra(['db', 'migrate', '--dry-run'], site.store.env);
         engine = await site.upgradeFrom(engine, watching);
@@ -210,8 +220,24 @@ if (hasRelease('0.8.0'))
       });
 
       it('the index has forgotten a value that is computed from a secret', async () => {
-        assert.deepEqual(await site.sql('SELECT FROM instance_term'), []);
+        const terms = `SELECT FROM instance_term JOIN instance AS i ON i.id = instance_id WHERE module = 'secret'`;
+        assert.deepEqual(await site.sql(terms), []);
         assert.equal((await clientOf('secret').work()).body.copy, '4111111111111111');
+      });
+
+      it('stored instances get their typed values, unless they have secrets', async () => {
+        const { instances } = await eventually(async () => {
+          const page = await clientOf('').get('/sutra/instances?module=fees&variable=fee&valueFrom=12');
+          return page.search.indexedPaths.length > 0 && page;
+        });
+        assert.deepEqual(
+          instances.map(({ id }) => id),
+          [ids.runningFee, ids.endedFee],
+        );
+        const rows = await site.sql(
+          'SELECT number_value::text AS fee FROM searchable_value ORDER BY number_value',
+        );
+        assert.deepEqual(rows, [{ fee: '12.5' }, { fee: '40' }]);
       });
 
       it('a watched folder keeps its deployment, and takes a change only with the setting', async () => {

@@ -191,7 +191,7 @@ export function isApplicable(
 }
 
 /** The filters that hold users' data. */
-const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value']);
+const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value', 'valueFrom', 'valueTo']);
 
 /** Returns the part of a request that others may read. It needs no schema, so a replica also shows the requests of a newer release. */
 export function shownRequest(json: string, showsData: boolean): Readonly<Record<string, unknown>> {

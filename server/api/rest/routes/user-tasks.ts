@@ -81,9 +81,10 @@ export const userTaskRoutes: readonly RestRoute[] = [
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     handle: async (call, services) => {
-      const [{ order, mine, variable, value, withSummaries, withCount, ...same }, paging] = q.splitPage(
-        call.query,
-      );
+      const [
+        { order, mine, variable, value, valueFrom, valueTo, withSummaries, withCount, ...same },
+        paging,
+      ] = q.splitPage(call.query);
       const { principal } = call.caller;
       if (mine === true && principal === null) {
         const message =
@@ -96,7 +97,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
         ? { ...same, outcomes: ['completed'], completedBy: same.completedBy ?? person?.name ?? null }
         : { inboxOf: person, ...same };
       const tasks = new UserTasks(services, call);
-      const wanted = valueQueryOf({ variable, value });
+      const wanted = valueQueryOf({ variable, value, valueFrom, valueTo });
       const page: UserTaskPageRequest =
         isCompleted && order === null
           ? { order: 'ended', isReversed: true, ...paging }

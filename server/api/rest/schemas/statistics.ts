@@ -145,7 +145,7 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   ValueSearch: object(
     {
       variable: orNull(text),
-      value: text,
+      value: { ...orNull(text), description: 'Null: the search is for a range.' },
       indexedPaths: { ...listOf(text), description: 'The searchable paths whose index was read.' },
       isHidden: {
         ...flag,

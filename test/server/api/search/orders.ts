@@ -1,5 +1,6 @@
 /** A package of orders that can declare searchable paths, and searches that follow their cursors. */
 import assert from 'node:assert/strict';
+import { eventually } from '../../../support/eventually.ts';
 
 export function orders({ searchable = [], tenant = 'acme', module = 'shop', version = '1', steps } = {}) {
   const declared = searchable.length === 0 ? '' : `searchable: ${JSON.stringify(searchable)}\n`;
@@ -46,4 +47,19 @@ export async function find(engine, query, list = 'instances') {
     ),
     scanned: pages.reduce((sum, { search }) => sum + search.scannedCount, 0),
   };
+}
+
+/** The rows of `searchable_value`, each as its path and the columns that are set. */
+export async function storedValues({ engine }, instanceId) {
+  const text = `
+    SELECT concat_ws(' ', path, 'text:' || text_value, 'number:' || number_value, 'boolean:' || boolean_value,
+      'time:' || (time_value AT TIME ZONE 'UTC')) AS line
+    FROM searchable_value WHERE instance_id = $1 ORDER BY ordinal`;
+  return (await engine.database.run({ name: '', text }, [instanceId])).map(({ line }) => line);
+}
+
+export function backfilled({ engine }) {
+  return eventually(
+    async () => (await engine.database.run({ name: '', text: 'SELECT FROM backfill' }, [])).length === 0,
+  );
 }

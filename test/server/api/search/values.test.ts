@@ -208,6 +208,7 @@ for (const target of testDatabases()) {
           () => 'the instance is kept',
         );
         assert.deepEqual(await sql(engine, 'SELECT instance_id AS id FROM instance_term'), [{ id: kept }]);
+        assert.deepEqual(await sql(engine, 'SELECT instance_id AS id FROM searchable_value'), [{ id: kept }]);
       });
     }
 
@@ -273,16 +274,32 @@ describe('searchable in package.yaml', () => {
   };
 
   it('is refused where it is no list of paths or is sensitive', () => {
-    assert.deepEqual(codesOf('searchable: [order.orderId, order.orderId, cards]'), []);
+    assert.deepEqual(
+      codesOf('searchable: [order.orderId, order.orderId, cards, { path: fee, plain: true }]'),
+      [],
+    );
     const many = JSON.stringify(Array.from({ length: 21 }, (_, index) => `v${index}`));
-    for (const value of ['order.orderId', '', '[7]', '[""]', '[a..b]', '["a[0]"]', '[{ a: b }]', many])
+    for (const value of [
+      'order.orderId',
+      '',
+      '[7]',
+      '[""]',
+      '[a..b]',
+      '["a[0]"]',
+      '[{ path: 7 }]',
+      '[{ path: a, plain: 1 }]',
+      '[a, { path: a, plain: true }]',
+      many,
+    ])
       assert.deepEqual(
         codesOf(`searchable: ${value}`),
         ['SUTRA.PACKAGE.VALUE_INVALID package.yaml:2'],
         value,
       );
-    assert.deepEqual(codesOf('searchable: [order.card.number]'), [
-      'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE package.yaml:2',
-    ]);
+    assert.ok(codesOf('searchable: [{ a: b }]').length > 0);
+    for (const entry of ['order.card.number', '{ path: order.card.number, plain: true }'])
+      assert.deepEqual(codesOf(`searchable: [${entry}]`), [
+        'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE package.yaml:2',
+      ]);
   });
 });

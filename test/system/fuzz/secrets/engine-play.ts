@@ -6,8 +6,9 @@ import { accept } from '../../../support/accept.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { principalWith, type SignedIn } from '../../../support/principals.ts';
 import { packageOf } from './plan.ts';
-import { normalised, readTenant } from './readings.ts';
+import { normalised, readSearchableValues, readTenant } from './readings.ts';
 import type { Run } from './run.ts';
+import { SECRET } from './terms.ts';
 
 export const ENGINE_ENV = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
 
@@ -80,7 +81,11 @@ class EnginePlay {
   #deploy(version: 1 | 2): Promise<string> {
     const { admin, tenant, api } = this.#stage;
     const { plan, isDeclared } = this.#run;
-    return admin.deploy(packageOf(plan, { tenant, version, isDeclared, apiUrl: api.url }));
+    // The second version knows of no secret, so it may index the paths that the instance's marks hide.
+    const terms = version === 1 ? plan.terms.filter(({ level }) => level < SECRET) : plan.terms;
+    const paths = terms.map(({ feel }) => feel);
+    const searchable = [...new Set([...paths.slice(0, 10), ...paths.slice(-10)])];
+    return admin.deploy(packageOf(plan, { tenant, version, isDeclared, apiUrl: api.url, searchable }));
   }
 
   async #post(path: string, body: unknown) {
@@ -158,5 +163,9 @@ class EnginePlay {
       run.readings.push([place, shown]);
       if (/"withheld":"|\[withheld|hiddenBy"|unlistedBy/.test(JSON.stringify(shown))) run.marked.add(place);
     }
+    run.readings.push([
+      'searchable_value',
+      await readSearchableValues(this.#stage.admin, this.#stage.tenant),
+    ]);
   }
 }

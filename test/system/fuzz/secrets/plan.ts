@@ -44,11 +44,12 @@ export interface Edition {
   readonly version: 1 | 2;
   readonly isDeclared: boolean;
   readonly apiUrl: string;
+  readonly searchable?: readonly string[];
 }
 
 export function packageOf(
   plan: Plan,
-  { tenant, version, isDeclared, apiUrl }: Edition,
+  { tenant, version, isDeclared, apiUrl, searchable }: Edition,
 ): Record<string, string> {
   const secrets = version === 1 ? SENSITIVE_NAMES.map((name) => [name, { sensitive: true }]) : [];
   const variables = isDeclared ? { ...Object.fromEntries(secrets), ...plan.openings } : {};
@@ -61,6 +62,7 @@ export function packageOf(
     'package.yaml': JSON.stringify({
       labels: { tenant, module: 'shop', version: String(version) },
       audit: plan.isAudited,
+      searchable,
     }),
     'channels.yaml': JSON.stringify({ channels }).replaceAll('$API', apiUrl).replaceAll('$TENANT', tenant),
     ...Object.fromEntries(flows),

@@ -44,8 +44,8 @@ const C7_LISTS = [
   'history/task',
 ];
 const C8_LISTS = ['process-instances', 'variables', 'incidents', 'user-tasks'];
-/** This finds something in the first run only, unless the engine keeps it from matching. */
-const SEARCH = 'key=4000056655665556';
+/** These find something in the first run only, unless the engine keeps them from matching. */
+const SEARCHES = ['key=4000056655665556', 'variable=salary&valueFrom=1000'];
 
 /** @param extent with `work`, it reads only the open work, which later readings cannot show */
 export async function readTenant(viewer: TestEngine, extent: 'work' | 'all'): Promise<[string, unknown][]> {
@@ -82,8 +82,18 @@ export async function readTenant(viewer: TestEngine, extent: 'work' | 'all'): Pr
       'user-tasks?completed=true&withSummaries=true',
     ])
       await read(`/sutra/${list}`);
-    await read(`/sutra/instances?${SEARCH}`);
+    for (const search of SEARCHES) await read(`/sutra/instances?${search}`);
     for (const list of C8_LISTS) await read(`/v2/${list}/search`, {});
   }
   return sorted(readings);
+}
+
+/** Reports read these rows in the database, without the engine. */
+export async function readSearchableValues({ engine }: TestEngine, tenant: string): Promise<unknown> {
+  const rows = await engine.database
+    .knex('searchable_value')
+    .where({ tenant })
+    .select('ordinal', 'path', 'text_value', 'number_value', 'time_value', 'boolean_value');
+  assert.ok(rows.length > 0, 'the ordinary values have rows');
+  return sorted(JSON.parse(normalised(JSON.stringify(rows))));
 }
