@@ -224,7 +224,29 @@ export class StepFailedError extends Error {
 
 /** A wait has timed out. The instance, step or worker goes on. */
 export class WaitTimeoutError extends Error {
-  override readonly name = 'WaitTimeoutError';
+  override readonly name: string = 'WaitTimeoutError';
+}
+
+/** No reply has come in time. The instance goes on, and the same message under the same key waits again. */
+export class ReplyTimeoutError extends WaitTimeoutError {
+  override readonly name = 'ReplyTimeoutError';
+  /** This is false if the engine never answered, and may or may not have the message. */
+  readonly isAccepted: boolean;
+  /** The id is null until an instance is known to have the message. */
+  readonly instanceId: string | null;
+  readonly idempotencyKey: string;
+
+  constructor(
+    timeout: string,
+    known: Pick<ReplyTimeoutError, 'isAccepted' | 'instanceId' | 'idempotencyKey'>,
+    cause?: unknown,
+  ) {
+    const state = known.isAccepted ? 'the message is accepted' : 'the engine has not confirmed the message';
+    super(`no reply has come within ${timeout}; ${state}`, cause === undefined ? {} : { cause });
+    this.isAccepted = known.isAccepted;
+    this.instanceId = known.instanceId;
+    this.idempotencyKey = known.idempotencyKey;
+  }
 }
 
 /** An option is missing, unknown or invalid. The constructor throws one error that lists all problems. */
@@ -244,6 +266,7 @@ shareClasses({
   BulkError,
   StepFailedError,
   WaitTimeoutError,
+  ReplyTimeoutError,
   WorkerOptionsError,
 });
 

@@ -29,4 +29,10 @@ export const httpChannelCodes = {
       'Channels of different modules are bound to this path, so the message has no single destination.',
     remedy: 'Give each of the channels in the attributes its own path and deploy again.',
   },
+  'SUTRA.HTTP_CHANNEL.WAIT_INVALID': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'The header Sutra-Max-Hold or Sutra-Accepted-As has a wrong value. Nothing was kept.',
+    remedy: 'Correct the header that the detail names.',
+  },
 } as const satisfies CodeTable;

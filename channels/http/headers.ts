@@ -1,6 +1,7 @@
 /** Decides which headers pass between HTTP and a message, in each direction. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { CHANNEL_AUTHORIZATION } from './credentials.ts';
+import { ACCEPTED_AS_HEADER, MAX_HOLD_HEADER } from './wait-headers.ts';
 
 /** These headers describe the connection and not the message. Source: RFC 9110 §7.6.1. */
 const HOP_BY_HOP: ReadonlySet<string> = new Set([
@@ -15,8 +16,15 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
   'upgrade',
 ]);
 
-/** These headers say how one request was framed and where it was sent. */
-const FRAMING: ReadonlySet<string> = new Set(['host', 'content-length', 'expect', 'content-encoding']);
+/** These headers say how one request was framed, where it was sent, and how it waits. */
+const FRAMING: ReadonlySet<string> = new Set([
+  'host',
+  'content-length',
+  'expect',
+  'content-encoding',
+  MAX_HOLD_HEADER,
+  ACCEPTED_AS_HEADER,
+]);
 
 /** These headers authenticate the sender, so they must not become data that a process stores and sends on. */
 const CREDENTIALS: ReadonlySet<string> = new Set([

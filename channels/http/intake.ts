@@ -29,6 +29,7 @@ import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 import { queryHeader } from './query.ts';
 import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
+import { NO_REPLY_HEADER, sendersWaitOf } from './wait-headers.ts';
 import { readWebhook, senderOf, signatureAsKey } from './webhooks.ts';
 
 export interface HttpIntakeRequest extends Pick<InboundDelivery, 'isImpatient'> {
@@ -138,7 +139,8 @@ export class BoundHttpIntake implements Source {
   async #answer(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
     const arrivedAt = performance.now();
     let messageType = '';
-    const taken = await this.#deliver(binding, request, (type) => (messageType = type));
+    const wait = sendersWaitOf(request.headers);
+    const taken = await this.#deliver(binding, request, wait.acceptedAs, (type) => (messageType = type));
     if ('challenge' in taken) return plainAnswer(taken.challenge, {});
     this.#options.meter.add('sutra_http_channel_messages_total', 1, taken.isDuplicate ? DUPLICATE : ACCEPTED);
     const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
@@ -146,7 +148,8 @@ export class BoundHttpIntake implements Source {
     if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') return persisted(outcome);
     request.releaseBody?.();
     const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
-    const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
+    const usualMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
+    const limitMs = Math.min(usualMs, wait.maxHoldMs);
     // The sender's clock has also run while the body was read and committed.
     const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
     const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
@@ -159,6 +162,7 @@ export class BoundHttpIntake implements Source {
   async #deliver(
     binding: PathBinding,
     request: HttpIntakeRequest,
+    acceptedAs: string | undefined,
     onWebhookType: (type: string) => void,
   ): Promise<InboundOutcome | BufferedOutcome | { readonly challenge: string }> {
     if (binding.kind === 'ambiguous') {
@@ -209,6 +213,7 @@ export class BoundHttpIntake implements Source {
       contentType,
       body,
       ...(request.isImpatient === true && { isImpatient: true }),
+      ...(acceptedAs !== undefined && { acceptedAs }),
     });
   }
 }
@@ -307,7 +312,11 @@ function settledAnswer(
         kind: 'json',
         status: runningStatus,
         value: { instanceId, status: 'running', statusUrl, duplicate: isDuplicate },
-        headers: { ...marks, location: statusUrl },
+        headers: {
+          ...marks,
+          location: statusUrl,
+          ...(settled.isUnanswered && { [NO_REPLY_HEADER]: 'true' }),
+        },
       };
     }
   }

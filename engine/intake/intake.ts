@@ -69,6 +69,7 @@ import { Erasure } from './erasure/erasure.ts';
 import { BufferedRequests, unawaited } from './held/buffered-requests.ts';
 import { awaitedBy, InstanceWatch } from './held/instance-watch.ts';
 import { heldKeyOf, storageOf, storageOfStored } from './held/message-storage.ts';
+import { resumeWait } from './held/resumed-wait.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
@@ -371,6 +372,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const route = this.#routeOf(delivery);
     // Capacity is checked first, because decoding would be the most expensive part of a refusal.
     this.#queue.admitNew();
+    if (delivery.acceptedAs !== undefined) {
+      const prepared = await this.#prepare(route, delivery, arrival);
+      const take = (request: TurnRequest) => this.#take({ ...prepared, request });
+      return resumeWait(this.#options.database, this.#held, { ...prepared, take }, delivery.acceptedAs);
+    }
     try {
       return await this.#take(await this.#prepare(route, delivery, arrival));
     } catch (refusal) {

@@ -344,6 +344,8 @@ export interface InboundDelivery extends ChannelName {
   readonly body: Uint8Array;
   /** If the message's instance is locked, it is refused as busy instead of waiting. */
   readonly isImpatient?: boolean | undefined;
+  /** The sender only waits on for a message that was accepted under this id, of an instance or of a buffered message. */
+  readonly acceptedAs?: string | undefined;
   /** A key among the headers is the sender's own choice. Default: true for an HTTP channel that verifies no signature. */
   readonly hasSendersKey?: boolean | null;
   /** The JSON of values that are not in the body, but count as content under the sender's key. */
@@ -394,8 +396,8 @@ export type InstanceOutcome =
   | { readonly kind: 'failed'; readonly code: string; readonly message: string }
   /** The handler that took the message was interrupted before it replied. */
   | { readonly kind: 'interrupted' }
-  /** The instance was still running when the wait ended. */
-  | { readonly kind: 'running' };
+  /** The instance was still running when the wait ended. With `isUnanswered`, the message's handler has finished without a reply. */
+  | { readonly kind: 'running'; readonly isUnanswered?: true };
 
 export interface InboundPort {
   /** @throws EngineError if the message is refused */

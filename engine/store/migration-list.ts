@@ -116,6 +116,7 @@ import * as mailboxes from './migrations/0113-mailboxes.ts';
 import * as searchableValues from './migrations/0114-searchable-values.ts';
 import * as processRetentions from './migrations/0115-process-retentions.ts';
 import * as exportCursors from './migrations/0116-exports.ts';
+import * as instanceKeys from './migrations/0117-instance-keys.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -257,4 +258,5 @@ export const migrations: readonly Migration[] = [
   searchableValues,
   processRetentions,
   exportCursors,
+  instanceKeys,
 ];

@@ -35,6 +35,14 @@ export const intakeCodes = {
     remedy:
       'If this is other work, send it under a key of its own. A repeat must have the same body and time.',
   },
+  'SUTRA.INBOUND.MESSAGE_FORGOTTEN': {
+    httpStatus: 410,
+    retry: 'never',
+    meaning:
+      'A sender waited on for the reply to an accepted message, but the channel no longer has its key. The key has expired or is computed in another way, or the message has left the buffer without being taken.',
+    remedy:
+      'Look for its instance, or for its dead letter. A message that is sent again counts as new. Keep waits shorter than sutra.inbox.retention.',
+  },
   'SUTRA.INBOUND.CONTENT_NOT_COMPARED': {
     httpStatus: 422,
     retry: 'never',
@@ -386,6 +394,14 @@ export const intakeCodes = {
     meaning:
       'A called instance runs as a part of its root instance, so it cannot be paused or resumed by itself.',
     remedy: 'Nothing was changed. Pause or resume the root instance that the message names.',
+  },
+  'SUTRA.INSTANCE.KEY_NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning:
+      'No instance that the caller may read has this business key. A key that came from a secret matches nothing.',
+    remedy:
+      'Check the tenant, the module and the process. GET /sutra/instances shows the key of each instance.',
   },
   'SUTRA.INSTANCE.NOT_FOUND': {
     httpStatus: 404,

@@ -15,7 +15,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from ._base.threads import in_pool, until_set
 from ._base.time import Signal
-from ._client import instances, jobs, messages, schedules
+from ._client import await_reply, instances, jobs, messages, schedules
 from ._client.caller import Caller
 from ._client.follow import Follower
 from ._client.jobs import Enqueued
@@ -82,12 +82,14 @@ class AsyncClient(Caller):
     """
 
     send = _counted(messages.send)
+    send_and_wait = await_reply.send_and_wait
     send_many = _counted(messages.send_many)
     send_signal = _counted(messages.send_signal)
 
     start = _counted(instances.start)
     decide = _counted(instances.decide)
     get_instance = _counted(instances.get_instance)
+    get_instance_by_key = _counted(instances.get_instance_by_key)
     wait_for_instance = instances.wait_for_instance
     find_instances = _counted(instances.find_instances)
     reveal_instance = _counted(instances.reveal_instance)
@@ -160,6 +162,11 @@ class AsyncClient(Caller):
         cancel = Signal()
         async with _on_loops[self, asyncio.get_running_loop()].room:
             return await self._io_read(partial(call, cancel), cancel)
+
+    async def _io_hold(self, call: Callable[[Signal | None], Answer]) -> Answer:
+        """Takes no room, because many long waits would keep the short calls from being made."""
+        cancel = Signal()
+        return await self._io_read(partial(call, cancel), cancel)
 
     async def _io_read(self, read: Callable[[], _Value], cancel: Signal) -> _Value:
         try:

@@ -7,7 +7,7 @@ from typing import Any, ParamSpec, TypeVar
 
 from ._base.threads import run_blocking
 from ._base.time import Signal
-from ._client import instances, jobs, messages, schedules
+from ._client import await_reply, instances, jobs, messages, schedules
 from ._client.caller import Caller
 from ._client.follow import Follower
 from ._client.jobs import Enqueued
@@ -46,12 +46,14 @@ class Client(Caller):
     """
 
     send = _blocking(messages.send)
+    send_and_wait = _blocking(await_reply.send_and_wait)
     send_many = _blocking(messages.send_many)
     send_signal = _blocking(messages.send_signal)
 
     start = _blocking(instances.start)
     decide = _blocking(instances.decide)
     get_instance = _blocking(instances.get_instance)
+    get_instance_by_key = _blocking(instances.get_instance_by_key)
     wait_for_instance = _blocking(instances.wait_for_instance)
     find_instances = _blocking(instances.find_instances)
     reveal_instance = _blocking(instances.reveal_instance)

@@ -110,6 +110,22 @@ class CallError(Exception):
         self.code, self.status, self.attributes, self.retry_after = code, status, attributes or {}, retry_after
 
 
+class ReplyTimeoutError(TimeoutError):
+    """No reply has come in time. The instance goes on, and the same message under the same key waits again.
+
+    `is_accepted` is false if the engine never answered, and may or may not have the message. `instance_id` is None
+    until an instance is known to have it.
+    """
+
+    def __init__(self, is_accepted: bool, instance_id: str | None, idempotency_key: str) -> None:
+        state = "the message is accepted" if is_accepted else "the engine has not confirmed the message"
+        super().__init__(f"no reply has come in time; {state}")
+        self.is_accepted, self.instance_id, self.idempotency_key = is_accepted, instance_id, idempotency_key
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        return type(self), (self.is_accepted, self.instance_id, self.idempotency_key)
+
+
 class BulkError(Exception):
     """The engine has not accepted every item of a list. The others stay accepted.
 

@@ -13,9 +13,17 @@ import type { ScenarioCode } from '../../definitions/package/scenarios/codes.ts'
 import type { InboundPort } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { ClientCaller, type ClientCall } from '../../worker/client/client-caller.ts';
+import { newKey, SUBMISSION_HEADER } from '../../worker/client/new-key.ts';
 import { fetchAnyPort } from '../../worker/http/any-port.ts';
 import { isJsonType } from '../../worker/http/body.ts';
-import { Client, WaitTimeoutError, type FollowOptions, type WaitOptions } from '../../worker/index.ts';
+import {
+  Client,
+  ReplyTimeoutError,
+  WaitTimeoutError,
+  type FollowOptions,
+  type SendAndWaitOptions,
+  type WaitOptions,
+} from '../../worker/index.ts';
 import { readOptions } from '../../worker/options/worker-options.ts';
 import type { WorkerHandler } from '../../worker/task.ts';
 import type { HttpServer } from '../api/http/http-server.ts';
@@ -66,6 +74,8 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
   readonly #server: HttpServer;
   /** The next call of the test engine that finishes throws the first of these problems. */
   readonly #problems: Mismatch[] = [];
+  /** The calls of `sendAndWait` with these submission ids are under way. The clock does their work between their requests. */
+  readonly #waitingIds = new Set<string>();
   #connected: Connected | null = null;
   #handlers: HandlerRunner | null = null;
   #stopping: Promise<void> | null = null;
@@ -285,11 +295,40 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
               ...options,
               signal: AbortSignal.any([this.#stopped.signal, signal ?? this.#stopped.signal]),
             });
+        if (name === 'sendAndWait')
+          return (path: string, body: unknown, options: SendAndWaitOptions = {}) =>
+            this.#awaitReply((own) => call(path, body, own), options);
         if (!name.startsWith('waitFor')) return (...args: unknown[]) => this.#thenRest(() => call(...args));
         return (subject: unknown, options: WaitOptions = {}) =>
           this.#wait(() => call(subject, { ...options, timeout: 'PT0S' }), options.timeout ?? 'PT5M');
       },
     });
+  }
+
+  /** Sends the message at the present time, and then asks for its reply as virtual time passes. */
+  async #awaitReply(
+    send: (options: SendAndWaitOptions) => Promise<unknown>,
+    { timeout = 'PT5M', ...options }: SendAndWaitOptions,
+  ): Promise<unknown> {
+    const id = newKey();
+    const headers: Record<string, string> = { ...options.headers, [SUBMISSION_HEADER]: id };
+    let again: Pick<SendAndWaitOptions, 'idempotencyKey'> = {};
+    let answer: unknown;
+    const poll = async (): Promise<unknown> =>
+      (answer ??= await send({ ...options, ...again, headers, timeout: 'PT0S' }));
+    const sendFirst = (): Promise<unknown> =>
+      poll().catch((error: unknown) => {
+        if (!(error instanceof ReplyTimeoutError)) throw error;
+        again = { idempotencyKey: error.idempotencyKey };
+        if (error.instanceId !== null) headers['sutra-accepted-as'] = error.instanceId;
+      });
+    this.#waitingIds.add(id);
+    try {
+      await this.#call(sendFirst);
+      return await this.#wait(poll, timeout);
+    } finally {
+      this.#waitingIds.delete(id);
+    }
   }
 
   /** @param poll rejects with a WaitTimeoutError while the subject has not ended */
@@ -306,6 +345,8 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     })
       .then(poll)
       .catch((error: unknown) => {
+        if (error instanceof ReplyTimeoutError)
+          throw new ReplyTimeoutError(`${timeout} of virtual time`, error);
         if (!(error instanceof WaitTimeoutError)) throw error;
         throw new WaitTimeoutError(error.message.replace('PT0S', `${timeout} of virtual time`));
       });
@@ -340,6 +381,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     return {
       deliver: async (delivery) => {
         const outcome = await engine.deliver(delivery);
+        if (this.#waitingIds.has(delivery.headers[SUBMISSION_HEADER] ?? '')) return outcome;
         if (outcome.instanceId !== null) return { ...outcome, settled: this.#untilRest(outcome.settled) };
         const { answered } = outcome;
         return answered === undefined ? outcome : { ...outcome, answered: this.#untilRest(answered) };

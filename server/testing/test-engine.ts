@@ -42,7 +42,7 @@ export interface SentMessage {
 
 /** A method that changes something resolves when the engine has done all the resulting work that needs no time to pass. */
 export interface TestEngine<Client> {
-  /** `waitForResult` and `waitForInstance` let virtual time pass, up to their `timeout`. `follow` does no work, and only watches. */
+  /** `waitForResult`, `waitForInstance` and `sendAndWait` let virtual time pass, up to their `timeout`. `follow` does no work, and only watches. */
   readonly client: Client;
   /** The engine's HTTP API listens here, on loopback. After your own call to it, `advance('PT0S')` does the work that follows. */
   readonly url: string;

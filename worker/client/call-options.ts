@@ -12,6 +12,7 @@ const JOB = ['delay', 'runAt', 'debounce', 'replace', 'retry', 'maxAttempts', 't
 const LISTED = ['signal', 'tenant', 'module', 'processId', 'limit', 'cursor'];
 const OPTIONS = {
   send: [...KEYED, 'headers'],
+  sendAndWait: [...KEYED, 'headers', 'timeout'],
   start: [...PLACED, 'businessKey'],
   createRun: PLACED,
   enqueue: [...PLACED, 'runId', 'after', ...JOB],
@@ -94,6 +95,7 @@ const OPTIONS = {
   getRun: ['signal', 'cursor'],
   decide: ['signal', 'tenant', 'module'],
   getInstance: ['signal'],
+  getInstanceByKey: ['signal', 'tenant', 'module', 'processId'],
   follow: ['signal', 'after'],
   getStep: ['signal'],
   finishRun: ['signal'],
@@ -117,6 +119,7 @@ const STRICT: readonly Method[] = [
   'inTransaction',
   'findInstances',
   'exportInstances',
+  'getInstanceByKey',
   'listInstances',
   'listUserTasks',
   'cancelInstance',

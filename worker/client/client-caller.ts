@@ -2,7 +2,7 @@
 import { Backoff, retryAfterMs } from '../backoff.ts';
 import { CallError } from '../errors.ts';
 import { Authorizer } from '../http/auth.ts';
-import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
+import { HttpCaller, type HttpAnswer, type HttpCall, type NoAnswer } from '../http/http-call.ts';
 import { isUnknownToEngine, withUpgradeAdvice } from '../http/older-engine.ts';
 import { proxyHint } from '../http/proxy-hint.ts';
 import { readClientOptions, type ClientSettings } from '../options/client-options.ts';
@@ -33,11 +33,17 @@ export interface ClientCall {
   readonly mayShareKey?: boolean;
   /** The client has made up the key in the headers. */
   readonly hasGeneratedKey?: boolean;
+  /** The call waits for a reply until this monotonic time, which limits its hold and takes the place of `retryFor`. */
+  readonly waitsUntil?: number;
 }
 
 /** An instance's variables can be this large on an engine with a large heap. */
 const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
 const MAX_WAIT_MS = 5_000;
+/** A hold takes this share of `callTimeout`, as with the defaults of both. */
+const HOLD_SHARE = 0.75;
+/** The answer to the last hold may come this long after the wait's end. The time is a guess. */
+const LAST_ANSWER_MS = 2_000;
 
 export class ClientCaller {
   readonly keyOrder = new KeyOrder();
@@ -79,22 +85,15 @@ export class ClientCaller {
 
   /** Returns an answer with a status of 2xx. @throws CallError, or the signal's reason */
   async call(call: ClientCall): Promise<HttpAnswer> {
-    const { method, path, query, body, text, signal } = call;
-    const {
-      baseUrl,
-      callTimeoutMs: timeoutMs,
-      retryForMs,
-      isRetryForAsked,
-      stringify,
-      auth,
-    } = this.#settings;
+    const { method, path, query, body, text, signal, waitsUntil } = call;
+    const { baseUrl, callTimeoutMs, retryForMs, isRetryForAsked, stringify, auth } = this.#settings;
     const url = `${baseUrl}${path}${query === undefined ? '' : searchOf(query)}`;
     const request = {
       method,
       url,
       headers: headersOf(call),
       body: text ?? (body === undefined ? null : stringify(body)),
-      timeoutMs,
+      timeoutMs: callTimeoutMs,
       stallMs: this.#settings.callStallMs,
       maxAnswerBytes: MAX_ANSWER_BYTES,
       ...(signal === undefined ? {} : { signal }),
@@ -103,7 +102,7 @@ export class ClientCaller {
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
     let until = isRetryForAsked ? monotonicNow() + retryForMs : null;
     for (let isFirst = true; ; isFirst = false) {
-      const answer = await (batches?.send(path, request) ?? this.#http.call(request));
+      const answer = await (batches?.send(path, request) ?? this.#http.call(heldUntil(request, waitsUntil)));
       signal?.throwIfAborted();
       if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
       const mayRenew = isFirst && auth !== null && typeof auth !== 'string';
@@ -118,8 +117,11 @@ export class ClientCaller {
         (answer.status === 401 && mayRenew);
       // The default counts from the first failure, because a timeout alone takes longer.
       until ??= monotonicNow() + retryForMs;
-      if (!mayPass || monotonicNow() + waitMs >= until) throw this.#errorOf(answer, call.isPathGiven);
-      await sleep(waitMs, signal ?? new AbortController().signal);
+      // A wait uses all of its time, so its last try comes at its end.
+      const leftMs = (waitsUntil ?? until - waitMs) - monotonicNow();
+      if (!mayPass || leftMs <= 0) throw this.#errorOf(answer, call.isPathGiven);
+      const pauseMs = waitsUntil === undefined ? waitMs : Math.min(waitMs, leftMs);
+      await sleep(pauseMs, signal ?? new AbortController().signal);
     }
   }
 
@@ -170,6 +172,14 @@ export class ClientCaller {
     const isOlder = isBatchUnknown(problem) || (isUnknownToEngine(problem) && !isPathGiven && !isFieldGiven);
     return new CallError(isOlder ? withUpgradeAdvice(message) : message, code, answer.status, attributes);
   }
+}
+
+/** Asks the engine to answer before the wait ends, and before the request would time out. */
+function heldUntil(request: HttpCall, waitsUntil: number | undefined): HttpCall {
+  if (waitsUntil === undefined) return request;
+  const holdMs = Math.min(Math.max(waitsUntil - monotonicNow(), 0), request.timeoutMs * HOLD_SHARE);
+  const headers = { ...request.headers, 'sutra-max-hold': `PT${Math.ceil(holdMs) / 1_000}S` };
+  return { ...request, headers, until: () => waitsUntil + LAST_ANSWER_MS };
 }
 
 function headersOf({

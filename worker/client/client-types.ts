@@ -21,6 +21,8 @@ export interface SendOptions extends KeyedOptions {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+export interface SendAndWaitOptions extends SendOptions, WaitOptions {}
+
 /** A message of `sendMany`, with the options of `send`. */
 export interface MessageItem<Body = unknown> extends Omit<SendOptions, 'signal'> {
   readonly body: Body;
@@ -60,6 +62,11 @@ export interface Instance<Variables = Readonly<Record<string, unknown>>> {
   /** Only a paused instance has these two. Its status stays as it is. */
   readonly pausedAt?: string;
   readonly pause?: { readonly reason: string | null; readonly actor: string | null };
+}
+
+export interface InstanceKeyOptions extends CallOptions, Place {
+  /** Name the process if instances of several processes have the same key. */
+  readonly processId?: string;
 }
 
 export interface RevealOptions extends CallOptions {

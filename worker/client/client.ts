@@ -1,10 +1,12 @@
 /** The client sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { minutesHint, parseDuration } from '../duration.ts';
-import { StepFailedError, WaitTimeoutError } from '../errors.ts';
+import { CallError, StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';
+import type { HttpAnswer } from '../http/http-call.ts';
 import type { ClientOptions } from '../options/client-options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import { awaitReply } from './await-reply.ts';
 import { checkOptions, placeOf } from './call-options.ts';
 import { ClientCaller, type ClientCall } from './client-caller.ts';
 import type * as T from './client-types.ts';
@@ -19,6 +21,7 @@ import { TransactionClient, type TransactionOptions } from './transaction-client
 /** A result that comes quickly is seen quickly, and a long wait costs the engine one read a second. */
 const FIRST_POLL_MS = 20;
 const MAX_POLL_MS = 1_000;
+const DEFAULT_TIMEOUT = 'PT5M';
 const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED', 'SKIPPED'];
 
 interface PreparedMessage {
@@ -57,6 +60,30 @@ export class Client {
     requirePath('send', path);
     checkOptions('send', options);
     return this.#send(this.#prepareMessage(path, body, options), { signal: options.signal });
+  }
+
+  /**
+   * Sends a JSON message, and waits until the instance has replied or ended, also while the engine restarts.
+   * @throws ReplyTimeoutError
+   * @example
+   * const { reply } = await client.sendAndWait('/channels/orders', { amount: 120 }, { timeout: 'PT10M' });
+   */
+  async sendAndWait<Reply = unknown>(
+    path: string,
+    body: unknown,
+    options: T.SendAndWaitOptions = {},
+  ): Promise<T.Sent<Reply>> {
+    requirePath('sendAndWait', path);
+    checkOptions('sendAndWait', options);
+    const { timeout = DEFAULT_TIMEOUT, signal } = options;
+    const message = this.#prepareMessage(path, body, options);
+    return awaitReply(this.#caller, {
+      call: { method: 'POST', ...message, signal, isPathGiven: true },
+      idempotencyKey: options.idempotencyKey ?? message.headers['idempotency-key'] ?? '',
+      timeout,
+      timeoutMs: timeoutMsOf(timeout),
+      read: (answer) => this.#sentOf<Reply>(path, answer),
+    });
   }
 
   /**
@@ -108,6 +135,10 @@ export class Client {
       mayShareKey: true,
       hasGeneratedKey,
     });
+    return this.#sentOf(path, answer);
+  }
+
+  #sentOf<Reply>(path: string, answer: HttpAnswer): T.Sent<Reply> {
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
       : answer.text;
@@ -179,6 +210,27 @@ export class Client {
   }
 
   /**
+   * Returns the instance with this business key that has started last, running or ended, or null.
+   * @example
+   * const order = await client.getInstanceByKey('order-17', { processId: 'order' });
+   */
+  async getInstanceByKey<Variables = T.Instance['variables']>(
+    key: string,
+    options: T.InstanceKeyOptions = {},
+  ): Promise<T.Instance<Variables> | null> {
+    requireKey('getInstanceByKey', key);
+    checkOptions('getInstanceByKey', options);
+    const { processId, signal } = options;
+    const query = { key, processId, ...this.#place(options) };
+    try {
+      return await this.#caller.json({ method: 'GET', path: '/sutra/instance-by-key', query, signal });
+    } catch (error) {
+      if (error instanceof CallError && error.code === 'SUTRA.INSTANCE.KEY_NOT_FOUND') return null;
+      throw error;
+    }
+  }
+
+  /**
    * Resolves when the instance has ended or failed; see its `status`.
    * @throws WaitTimeoutError
    * @example
@@ -212,8 +264,7 @@ export class Client {
   /** Finds instances by their business key, or open ones by the value of an alias. The newest come first. */
   async findInstances(key: string, options: T.InstanceFilter = {}): Promise<T.InstancePage> {
     // Without a key the route would list every instance, which the caller might then cancel.
-    if (typeof key !== 'string' || key === '')
-      throw new TypeError('findInstances takes a key, such as "A-1"');
+    requireKey('findInstances', key);
     checkOptions('findInstances', options);
     const { signal, ...filter } = options;
     const query = { key, ...filter, ...this.#place(options) };
@@ -453,6 +504,17 @@ function requirePath(method: string, path: string): void {
     throw new TypeError(`${method} takes the path of a channel, such as "/channels/orders"`);
 }
 
+function requireKey(method: string, key: unknown): void {
+  if (typeof key !== 'string' || key === '') throw new TypeError(`${method} takes a key, such as "A-1"`);
+}
+
+function timeoutMsOf(timeout: string): number {
+  const timeoutMs = parseDuration(timeout);
+  if (timeoutMs === null)
+    throw new TypeError(`timeout takes an ISO-8601 duration such as "PT5M"${minutesHint(timeout)}`);
+  return timeoutMs;
+}
+
 function stepPath({ runId, id }: T.StepReference): string {
   return `${runPath(runId)}/steps/${encodeURIComponent(id)}`;
 }
@@ -479,12 +541,9 @@ async function poll<Value>(
   subject: string,
   read: () => Promise<Value>,
   hasEnded: (value: Value) => boolean,
-  { timeout = 'PT5M', signal = new AbortController().signal }: T.WaitOptions,
+  { timeout = DEFAULT_TIMEOUT, signal = new AbortController().signal }: T.WaitOptions,
 ): Promise<Value> {
-  const timeoutMs = parseDuration(timeout);
-  if (timeoutMs === null)
-    throw new TypeError(`timeout takes an ISO-8601 duration such as "PT5M"${minutesHint(timeout)}`);
-  const until = monotonicNow() + timeoutMs;
+  const until = monotonicNow() + timeoutMsOf(timeout);
   for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(waitMs * 1.5, MAX_POLL_MS)) {
     const value = await read();
     if (hasEnded(value)) return value;

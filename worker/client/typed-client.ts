@@ -11,9 +11,12 @@ interface Job<Result> extends T.StepReference {
 }
 
 /** `processId` tells the alternatives apart. */
-type InstanceOf<Types extends PackageTypes> = {
-  [Id in keyof Types['variables']]: T.Instance<Types['variables'][Id]> & { readonly processId: Id };
-}[keyof Types['variables']];
+type InstanceOf<
+  Types extends PackageTypes,
+  Ids extends keyof Types['variables'] = keyof Types['variables'],
+> = {
+  [Id in Ids]: T.Instance<Types['variables'][Id]> & { readonly processId: Id };
+}[Ids];
 
 /** The types of a package have `replies` if the replies on one of its paths have schemas. */
 type ReplyOf<Types, Path> = Types extends { readonly replies: infer Replies }
@@ -58,6 +61,11 @@ interface TypedMethods<Types extends PackageTypes> {
     body: Types['messages'][Path],
     options?: T.SendOptions,
   ): Promise<T.Sent<ReplyOf<Types, Path>>>;
+  sendAndWait<Path extends keyof Types['messages']>(
+    path: Path,
+    body: Types['messages'][Path],
+    options?: T.SendAndWaitOptions,
+  ): Promise<T.Sent<ReplyOf<Types, Path>>>;
   sendMany<Path extends keyof Types['messages']>(
     path: Path,
     messages: readonly T.MessageItem<Types['messages'][Path]>[],
@@ -91,6 +99,10 @@ interface TypedMethods<Types extends PackageTypes> {
     },
   ): Promise<T.Schedule>;
   getInstance(id: string, options?: T.CallOptions): Promise<InstanceOf<Types>>;
+  getInstanceByKey<Id extends keyof Types['variables']>(
+    key: string,
+    options?: Omit<T.InstanceKeyOptions, 'processId'> & { readonly processId?: Id },
+  ): Promise<InstanceOf<Types, Id> | null>;
   waitForInstance(id: string, options?: T.WaitOptions): Promise<InstanceOf<Types>>;
   getStep<Result>(job: Job<Result>, options?: T.CallOptions): Promise<T.Step<Result>>;
   waitForResult<Result>(job: Job<Result>, options?: T.WaitOptions): Promise<Result>;

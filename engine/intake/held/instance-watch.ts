@@ -230,7 +230,8 @@ function outcomeOf({ status, failure, reply }: State): InstanceOutcome {
   if (reply !== null && reply.runOutcome === undefined) return replied(reply);
   if (failure !== null && reply === null) return { kind: 'failed', ...failure };
   if (status === null) return { kind: 'ended' };
-  return status === 'completed' || status === 'terminated' ? { kind: 'ended', status } : { kind: 'running' };
+  if (status === 'completed' || status === 'terminated') return { kind: 'ended', status };
+  return reply === null ? { kind: 'running' } : { kind: 'running', isUnanswered: true };
 }
 
 function replied({ contentType, headers, bodyBase64 }: StoredReply): InstanceOutcome {

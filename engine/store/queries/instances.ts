@@ -1,8 +1,9 @@
 /** Reads instances for operators: lists, one whole instance, its journal and its open work. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
+import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { Database } from '../driver/database.ts';
+import type { Database, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { SHOWN_ALIAS_VALUE, SHOWN_BUSINESS_KEY } from '../instances/aliases.ts';
@@ -33,7 +34,7 @@ import {
 import { readNewestFirst } from './instance-order.ts';
 import type { InstanceBounds } from './instance-walks.ts';
 import type { Page, PageRequest } from './list.ts';
-import { rowsInScope, type Scoped } from './scope.ts';
+import { inScopeSql, rowsInScope, type Scoped } from './scope.ts';
 
 export const INSTANCE_STATUSES = lists.instances.status.type;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
@@ -113,7 +114,7 @@ export const INSTANCE_LIST = 'list_instances';
 
 /**
  * Lists instances, newest first. Uses the indexes of `instance-walks.ts`, or the primary key, `instance_short_id`,
- * `instance_business_key`, `incident_open` or the primary key of `alias`. With `endedAfter` the latest end comes first.
+ * `instance_key`, `incident_open` or the primary key of `alias`. With `endedAfter` the latest end comes first.
  */
 export async function listInstances(
   database: Database,
@@ -182,6 +183,38 @@ const CONDITIONS: Conditions<InstanceFilter> = {
 
 export function instancesMatching(database: Database, filter: InstanceFilter): Knex.QueryBuilder {
   return whereFiltered(rowsInScope(database, 'instance', filter.scope), filter, lists.instances, CONDITIONS);
+}
+
+export interface InstanceKey {
+  readonly key: string;
+  readonly tenant: string;
+  readonly module: string | null;
+  readonly processId: string | null;
+}
+
+/** Uses `instance_key`. The order is that of the list of instances. */
+export const FIND_INSTANCE_BY_KEY: Statement = {
+  name: 'find_instance_by_key',
+  text: `
+SELECT id
+FROM instance
+WHERE business_key = $1::text AND tenant = $2::text AND NOT is_key_hidden
+  AND ($3::text IS NULL OR module = $3::text)
+  AND ($4::text IS NULL OR process_id = $4::text)
+  AND ($5::jsonb IS NULL OR ${inScopeSql('$5', 'instance', false)})
+ORDER BY COALESCE(sort_id, id) DESC
+LIMIT 1`,
+};
+
+/** Returns the id of the instance with this key that has started last, or null. A hidden key matches nothing. */
+export async function findInstanceByKey(
+  database: Database,
+  { key, tenant, module, processId }: InstanceKey,
+  scope: Scope,
+): Promise<string | null> {
+  const values = [key, tenant, module, processId, scope && JSON.stringify(scope)];
+  const [row] = await database.run<{ id: string }>(FIND_INSTANCE_BY_KEY, values);
+  return row?.id ?? null;
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */

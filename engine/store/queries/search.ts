@@ -136,7 +136,7 @@ async function readCandidates(
   };
 }
 
-/** Lists the ids of instances with this business key or alias value. Uses `instance_business_key` and `alias_pkey`. */
+/** Lists the ids of instances with this business key or alias value. Uses `instance_key` and `alias_pkey`. */
 function listKeyedIds(
   database: Database,
   key: string,

@@ -73,6 +73,10 @@ class Caller:
         """Makes a blocking request, which a signal can interrupt."""
         raise NotImplementedError
 
+    async def _io_hold(self, call: Callable[[Signal | None], Answer]) -> Answer:
+        """Makes a request that the engine may hold for long."""
+        return await self._io_request(call)
+
     async def _io_read(self, read: Callable[[], _Value], cancel: Signal) -> _Value:
         """Makes a blocking read from a stream, which `cancel` interrupts."""
         raise NotImplementedError

@@ -8,6 +8,7 @@ from urllib.parse import quote, urlencode
 
 from .._base.time import Duration
 from .._http.engine import Json, present
+from ..errors import CallError
 from .caller import Caller, poll
 from .keys import key_header, keyed_headers
 
@@ -44,6 +45,21 @@ async def decide(
 
 async def get_instance(self: Caller, instance_id: str) -> Json:
     return await self._json(f"/sutra/instances/{quote(instance_id, '')}", needs=["id", "status"])
+
+
+async def get_instance_by_key(
+    self: Caller, key: str, *, process_id: str | None = None, tenant: str | None = None, module: str | None = None
+) -> Json | None:
+    """Returns the instance with this business key that has started last, running or ended, or None."""
+    if not key or not isinstance(key, str):
+        raise ValueError("get_instance_by_key takes a key, such as A-1")
+    query = present(key=key, processId=process_id) | self._place(tenant, module)
+    try:
+        return await self._json(f"/sutra/instance-by-key?{urlencode(query)}", needs=["id", "status"])
+    except CallError as error:
+        if error.code == "SUTRA.INSTANCE.KEY_NOT_FOUND":
+            return None
+        raise
 
 
 async def wait_for_instance(self: Caller, instance_id: str, timeout: Duration = "PT5M") -> Json:

@@ -34,8 +34,8 @@ async def send(
     headers: Mapping[str, str] | None = None,
 ) -> Sent:
     """Sends a JSON message to the HTTP channel that is bound to `path`."""
-    _require_path("send", path)
-    return await _send(self, path, _message(self, body, idempotency_key, headers))
+    require_path("send", path)
+    return await _send(self, path, prepare_message(self, body, idempotency_key, headers))
 
 
 async def send_many(self: Caller, path: str, messages: Iterable[Mapping[str, Any]]) -> list[Sent]:
@@ -43,12 +43,12 @@ async def send_many(self: Caller, path: str, messages: Iterable[Mapping[str, Any
 
     Returns the results in order, or raises `BulkError` unless all are accepted.
     """
-    _require_path("send_many", path)
-    prepared = prepare_each(messages, partial(_message, self))
+    require_path("send_many", path)
+    prepared = prepare_each(messages, partial(prepare_message, self))
     return await ListSender(self._engine, self._call, path).send(prepared, partial(_send, self, path))
 
 
-def _message(
+def prepare_message(
     self: Caller, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
 ) -> Prepared:
     given = {name.lower(): text for name, text in (headers or {}).items()}
@@ -58,7 +58,10 @@ def _message(
 
 async def _send(self: Caller, path: str, message: Prepared, answer: Answer | None = None) -> Sent:
     """Sends the message unless it has its answer from a batch."""
-    answer = answer or await self._submit(path, message)
+    return sent_of(self, answer or await self._submit(path, message))
+
+
+def sent_of(self: Caller, answer: Answer) -> Sent:
     if instance_id := answer.headers["sutra-instance-id"]:
         is_json = is_json_type(answer.headers["content-type"] or "")
         reply = self._engine.parse_json(answer.body) if is_json else answer.body
@@ -77,6 +80,6 @@ async def send_signal(
     return self._first_outcome(answer, bool(idempotency_key))
 
 
-def _require_path(method: str, path: str) -> None:
+def require_path(method: str, path: str) -> None:
     if not path.startswith("/"):
         raise ValueError(f"{method} takes the path of a channel, such as /channels/orders")

@@ -1,6 +1,6 @@
 /** Declares the ids, tenants and free text of each resource of our own API. Each route's row names one of these. */
 import { isNamedCode } from '../../../engine/core/secrets/named-codes.ts';
-import type { Concerns } from '../http/concerns.ts';
+import type { Concerns, FreeText } from '../http/concerns.ts';
 
 export { nothing } from '../http/concerns.ts';
 
@@ -35,23 +35,29 @@ export const instance: Concerns = {
   },
 };
 
-export const instanceDetail: Concerns = {
-  ...instance,
-  freeText: {
-    rows: ['answer'],
-    instanceId: 'id',
-    fields: [
-      ...INSTANCE_TEXT,
-      ...TASK_TEXT.map((field) => `openTasks.${field}`),
-      'deliveries.lastError',
-      'pause.reason',
-      'aliases.value',
-      'waits.aliases.value',
-      // A model may compute the name of a signal or a message. The channel of a call is written in the model.
-      'waits.name',
-      { path: 'waits.channel', when: (wait) => wait['kind'] === 'message' },
-    ],
-  },
+const INSTANCE_DETAIL_TEXT: FreeText = {
+  rows: ['answer'],
+  instanceId: 'id',
+  fields: [
+    ...INSTANCE_TEXT,
+    ...TASK_TEXT.map((field) => `openTasks.${field}`),
+    'deliveries.lastError',
+    'pause.reason',
+    'aliases.value',
+    'waits.aliases.value',
+    // A model may compute the name of a signal or a message. The channel of a call is written in the model.
+    'waits.name',
+    { path: 'waits.channel', when: (wait) => wait['kind'] === 'message' },
+  ],
+};
+
+export const instanceDetail: Concerns = { ...instance, freeText: INSTANCE_DETAIL_TEXT };
+
+export const instanceByKey: Concerns = {
+  ids: ['answer.id', 'answer.deploymentId'],
+  places: ['query'],
+  plainParameters: ['processId'],
+  freeText: INSTANCE_DETAIL_TEXT,
 };
 
 /** Its handler checks the scope, and nothing is hidden from its answer. */

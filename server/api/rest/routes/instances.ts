@@ -1,14 +1,19 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
 import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import { tenantOf } from '../../../../engine/deployments/start-points.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { processesOf } from '../../../../engine/intake/instance-secrets.ts';
+import { isInScope, theOnly, type Scope } from '../../../../engine/ports/scope.ts';
 import { readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
 import {
   countInstanceParts,
+  findInstanceByKey,
   listInstanceParts,
   readInstance,
   readInstanceAliases,
@@ -82,6 +87,47 @@ export const COMMAND_CODES = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
+/** Returns null if there is no such instance. */
+async function instanceDetail(services: Services, id: string, partsAfter: number): Promise<object | null> {
+  const row = await readInstance(services.database, id);
+  // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
+  const [aliases, openTasks, deliveries, incidents, callIncidents] = await Promise.all([
+    readInstanceAliases(services.database, id),
+    readInstanceTasks(services.database, id),
+    readInstanceDeliveries(services.database, id),
+    readFirstIncidents(services.database, [id]),
+    readCallIncidents(services.database, id, null),
+  ]);
+  const found = row === null ? null : await wholeInstance(services.database, row);
+  if (found === null) return null;
+  const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
+  const processOf = await processesOf(services, snapshot);
+  const view = snapshotView(snapshot, processOf, { omitted: inputsToOmit(snapshot) });
+  return {
+    ...summaryView(found.summary, incidents),
+    version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
+    ...withCallIncidents(view, callIncidents),
+    ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
+    ...(snapshot.pause && { pause: { reason: snapshot.pause.reason, actor: snapshot.pause.actor } }),
+    parts,
+    aliases,
+    openTasks: openTasks.map(taskSummaryView),
+    deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
+      withPublicKey(row),
+    ),
+  };
+}
+
+/**
+ * Tenants choose their keys independently, so a key is never looked up in several.
+ * @throws EngineError SUTRA.TENANT.AMBIGUOUS
+ */
+function onlyTenant({ deployments }: Services, scope: Scope): string | null {
+  const places = deployments.live().map(({ model }) => model.identity);
+  const tenants = places.filter((place) => isInScope(scope, place)).map(({ tenant }) => tenant);
+  return tenantOf(tenants, theOnly(scope, 'tenant'));
+}
+
 export const instanceRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'GET',
@@ -119,33 +165,34 @@ export const instanceRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND'],
     handle: async ({ params, query: { partsAfter } }, services) => {
-      const row = await readInstance(services.database, params.id);
-      // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
-      const [aliases, openTasks, deliveries, incidents, callIncidents] = await Promise.all([
-        readInstanceAliases(services.database, params.id),
-        readInstanceTasks(services.database, params.id),
-        readInstanceDeliveries(services.database, params.id),
-        readFirstIncidents(services.database, [params.id]),
-        readCallIncidents(services.database, params.id, null),
-      ]);
-      const found = row === null ? null : await wholeInstance(services.database, row);
-      if (found === null) throw instanceNotFound(params.id);
-      const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
-      const processOf = await processesOf(services, snapshot);
-      const view = snapshotView(snapshot, processOf, { omitted: inputsToOmit(snapshot) });
-      const detail = {
-        ...summaryView(found.summary, incidents),
-        version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
-        ...withCallIncidents(view, callIncidents),
-        ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
-        ...(snapshot.pause && { pause: { reason: snapshot.pause.reason, actor: snapshot.pause.actor } }),
-        parts,
-        aliases,
-        openTasks: openTasks.map(taskSummaryView),
-        deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
-          withPublicKey(row),
-        ),
-      };
+      const detail = await instanceDetail(services, params.id, partsAfter);
+      if (detail === null) throw instanceNotFound(params.id);
+      return jsonAnswer(200, detail);
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/instance-by-key',
+    concerns: about.instanceByKey,
+    grant: 'read',
+    operationId: 'getInstanceByKey',
+    tag: 'instances',
+    summary: 'The instance with this business key that has started last, running or ended.',
+    query: {
+      key: q.requiredText('The business key.', MAX_ALIAS_LENGTH),
+      tenant: q.text('Whose instance; needed when the caller may read several tenants that have packages.'),
+      module: q.text('Only in this module.'),
+      processId: q.text('Only of this process.'),
+    },
+    answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
+    codes: ['SUTRA.INSTANCE.KEY_NOT_FOUND', 'SUTRA.TENANT.AMBIGUOUS'],
+    handle: async ({ query, scope }, services) => {
+      const tenant = query.tenant ?? onlyTenant(services, scope);
+      const id =
+        tenant === null ? null : await findInstanceByKey(services.database, { ...query, tenant }, scope);
+      const detail = id === null ? null : await instanceDetail(services, id, 0);
+      if (detail === null)
+        throw new EngineError('SUTRA.INSTANCE.KEY_NOT_FOUND', 'no instance has this business key');
       return jsonAnswer(200, detail);
     },
   }),

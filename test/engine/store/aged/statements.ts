@@ -77,6 +77,7 @@ export const USUAL = names(`
   due_lost_locks_from_position next_lock_expiry_from_position
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
+  find_instance_by_key
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
   list_start_requests read_start_request
   due_notice_senders next_notice_due take_queued_incidents

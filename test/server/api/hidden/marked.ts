@@ -42,6 +42,7 @@ const FLOWS = {
   doom: flow({ start: 'doomed', merge: true }, { send: { destination: `=${UNSEEN}` } }),
   queue: flow({ call: 'limited', input: { id: '=1', card: '=card' } }),
   short: flow(copies),
+  keyed: flow(copies, { call: 'work', alias: { id: { expression: '=order.id', unique: false } } }),
   race: flow(
     { parallel: { any: [[{ call: 'undoable', compensate: [{ call: 'work' }] }], [{ wait: 'paid' }]] } },
     { wait: { timer: 'P1D' } },
@@ -117,6 +118,8 @@ export function makers(admin) {
     running: () => start('pay'),
     failed: () => start('lose'),
     ended: () => start('short'),
+    keyed: async () =>
+      (await post('/sutra/processes/keyed/start', { variables: { card: MARKER } })).instanceId,
     asking: () => start('ask'),
     listening: () => start('listen'),
     named: () => start('named'),

@@ -42,6 +42,7 @@ const routes = routeTable(
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
   [/\/instances\/\{id\}\/resume$/, ['paused']],
+  [/\/instance-by-key$/, ['keyed']],
   [/\/requests\/\{/, ['ownRequest']],
   [/\/ad-hoc\//, ['adHoc']],
   [/\/element-instances\/\{/, ['userTask']],
@@ -103,6 +104,7 @@ const FILE = '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b
 /** The bodies to send, or the queries if they begin with `?`. A function gets the subject's id and the deployments. */
 const REQUESTS = [
   [/^POST \/sutra\/requests$/, [ASKED]],
+  [/^GET \/sutra\/instance-by-key/, ['?tenant=test&key=A-1', `?tenant=test&key=key ${MARKER}`]],
   [/^GET \/sutra\/timings/, ['?processId=pay']],
   [/^GET \/sutra\/(team|people)$/, ['?tenant=test']],
   [/\/team\/reassign$/, [{ tenant: 'test', from: 'ann', to: 'bob' }]],
