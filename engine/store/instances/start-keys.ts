@@ -19,8 +19,8 @@ export function siblingNotes(firstId: string, otherIds: readonly string[]): Inbo
 }
 
 /** A start's key has the time of its instance, because one transaction writes both. The keys of later messages are younger. */
-const isRunningSince = (instanceId: string, row: string): string => `EXISTS (
-        SELECT FROM instance WHERE id = ${instanceId} AND ended_at IS NULL AND created_at = ${row}.received_at OFFSET 0)`;
+const isRunningSince = (instanceId: string, row: string): string => `(
+        SELECT ended_at IS NULL AND created_at = ${row}.received_at FROM instance WHERE id = ${instanceId}) IS TRUE`;
 
 /** Builds the condition that the inbox row has started an instance that has not ended. Uses `instance_pkey` and `inbox_pkey`. */
 export const hasRunningStart = (row: string): string => `(${isRunningSince(`${row}.instance_id`, row)}

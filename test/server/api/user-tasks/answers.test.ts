@@ -111,7 +111,7 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await found(bob, 'value=unseen'), [second.id]);
     });
 
-    it('keeps no summary after the retention of its process, but still counts the task', async () => {
+    it('keeps no task after the retention of its process', async () => {
       const files = packageOf('brief', {
         'forms/verdict.json': FILES['forms/verdict.json'],
         'flows/short.yaml': `steps: [${step('A')}]`,
@@ -124,10 +124,7 @@ for (const target of anyDatabase()) {
       const [kept, gone] = [await open(admin, 'long'), await open(admin, 'short', { patient: 'Jo' })];
       for (const task of [kept, gone]) await answer(task, YES);
       await eventually(async () => (await admin.get(`/sutra/instances/${gone.instanceId}`)).status === 404);
-      assert.deepEqual(await database.knex('ended_user_task').where({ id: gone.id }).pluck('summary'), [
-        null,
-      ]);
-      assert.deepEqual(await summaryOf(ann, gone), { businessKey: null, facts: [] });
+      assert.deepEqual(await database.knex('ended_user_task').where({ id: gone.id }), []);
       assert.equal((await summaryOf(ann, kept)).answer.length, 2);
     });
 

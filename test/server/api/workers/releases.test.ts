@@ -348,8 +348,16 @@ for (const target of testDatabases()) {
       await database.knex('worker').where({ module: 'old' }).update({ last_contact_at: weekAgo });
       await database.knex('worker_release').where({ id: withdrawn.id }).update({ withdrawn_at: weekAgo });
       await worker.fetchTasks(CHANNEL, { workerId: calling, ...AT_ONCE });
-      const swept = await new Retention({ database, settings: testSettings, log: silentLog }).sweep();
-      assert.deepEqual([swept.workers, swept.releases], [1, 1]);
+      await new Retention({ database, settings: testSettings, log: silentLog }).sweep();
+      // The engine's own first sweep comes at a random time, and may be the one that deletes them.
+      const idsIn = (table) => database.knex(table).where({ module: 'old' }).orderBy('id').pluck('id');
+      await eventually(
+        async () => (await idsIn('worker')).length + (await idsIn('worker_release')).length <= 3,
+      );
+      assert.deepEqual(
+        [await idsIn('worker'), await idsIn('worker_release')],
+        [[busy, calling].sort(), [release.id]],
+      );
       await refused(
         worker.post(FETCH, { workerId: silent, channels: [CHANNEL] }),
         409,

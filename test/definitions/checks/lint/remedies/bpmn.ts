@@ -187,6 +187,7 @@ remedy(
   ]),
   ['</q:variables>', '<q:variable name="doctor" sensitive="false" />$&'],
   (p) => assert.deepEqual([...p.process.secrets.derived], []),
+  { accepted: 'SUTRA.LINT.RETENTION_MISSING' },
 );
 
 // --- attributes without effect
@@ -244,7 +245,7 @@ remedy(
   waiting({ head: declared('name="payload"'), source: 'dataClass="pii"' }),
   ['dataClass="pii"', '', 'name="payload"', '$& sensitive="true"'],
   (p) => assert.ok(p.process.secrets.names.includes('payload')),
-  { accepted: 'SUTRA.LINT.ANSWER_HIDDEN' },
+  { accepted: ['SUTRA.LINT.ANSWER_HIDDEN', 'SUTRA.LINT.RETENTION_MISSING'] },
 );
 remedy(
   'give their channel a schema',

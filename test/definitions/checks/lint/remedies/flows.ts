@@ -398,10 +398,12 @@ remedy(
   withCard('{ call: a, input: { card: =card }, output: paid }, { user-task: Check, assignee: =paid.owner }'),
   ['variables: {', '$& paid: { shows: [owner] },'],
   calls(startWithCard, 'a'),
+  { accepted: 'SUTRA.LINT.RETENTION_MISSING' },
 );
 remedy(
   'list what it needs under input',
   withCard('{ call: a, input: { card: =card } }, { call: b }'),
   ['call: b', '$&, input: none'],
   calls(startWithCard, 'a'),
+  { accepted: 'SUTRA.LINT.RETENTION_MISSING' },
 );

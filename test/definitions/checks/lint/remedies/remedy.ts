@@ -45,7 +45,7 @@ export function remedy(advice, files, edit, isRight, { afterwards, accepted, ...
     const mended = mend(files, edit);
     const left = lintFiles(harmlessFilesOf(mended), { ...options, ...afterwards });
     assert.deepEqual(
-      left.filter(({ code }) => code !== accepted).map(({ message }) => message),
+      left.filter(({ code }) => ![accepted].flat().includes(code)).map(({ message }) => message),
       [],
     );
     const model = modelOf(mended);
