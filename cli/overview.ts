@@ -22,6 +22,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       Object.entries(nouns).map(([noun, { description }]) => [noun, description.split('.')[0] ?? '']),
     ),
     audit: 'List who changed what; also verify, export',
+    export: 'Write a JSON line for each ended instance, with its variables and history',
   },
 };
 
@@ -32,7 +33,7 @@ export function overview(): string {
       title,
       ...Object.entries(rows).map(([name, text]) => `  ${name.padEnd(13)}${text}`),
     ]),
-    'More: sutra help <command> [verb], assess, export, import-instances, whoami, completion <shell>, --version',
+    'More: sutra help <command> [verb], assess, import-instances, whoami, completion <shell>, --version',
     '',
   ].join('\n');
 }

@@ -1,8 +1,8 @@
 /** Chooses the instances of an export's next page, within limits on the rows that are passed and on the bytes that are read. */
-import type { Database, Statement } from '../driver/database.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { LAST_ID, MAX_SCANNED_ROWS } from '../queries/list.ts';
-import { withoutSorting } from '../queries/walks.ts';
 import { microsecondsOf, timeOf } from './horizon.ts';
 import { isSelected, selectionValues, type Position, type Selection } from './selection.ts';
 
@@ -19,7 +19,7 @@ export interface NextEnds {
   readonly reached: Position;
 }
 
-/** Uses `instance_ended`. */
+/** Uses `instance_ended`. With a constant offset, the planner would expect to read the whole period, and sort it. */
 export const FIND_END_OF_WINDOW: Statement = {
   name: 'find_end_of_window',
   text: `
@@ -29,19 +29,27 @@ FROM (
   FROM instance
   WHERE ended_at > ${timeOf('$1')} AND ended_at <= ${timeOf('$2')}
   ORDER BY ended_at
-  OFFSET ${MAX_SCANNED_ROWS}
+  OFFSET $3::integer
   LIMIT 1
 ) AS last`,
 };
 
-/** Uses `instance_ended`. */
+/**
+ * Uses `instance_ended`. The planner would sort the whole period if it had to order by the id as well, or expected few rows to
+ * match. It takes NULLIF for a condition that nearly all rows meet.
+ */
 export const LIST_NEXT_ENDS: Statement = {
   name: 'list_next_ends',
   text: `
 SELECT id, ${microsecondsOf('ended_at')} AS "endedAtUs"
-FROM instance
-WHERE ended_at >= ${timeOf('$3')} AND ended_at <= ${timeOf('$5')}
-  AND ((ended_at, id) > (${timeOf('$3')}, $4::uuid) AND ${isSelected('instance')}) IS TRUE
+FROM (
+  SELECT id, ended_at
+  FROM instance
+  WHERE ended_at >= ${timeOf('$3')} AND ended_at <= ${timeOf('$5')}
+    AND NULLIF((ended_at, id) > (${timeOf('$3')}, $4::uuid) AND ${isSelected('instance')}, false) IS NOT NULL
+  ORDER BY ended_at
+  FETCH FIRST ($6::integer) ROWS WITH TIES
+) AS first
 ORDER BY ended_at, id
 LIMIT $6::integer`,
 };
@@ -73,24 +81,26 @@ WHERE bytes <= ${MAX_PAGE_BYTES}`,
 };
 
 /** Finds the next selected instances after a position that have ended by `untilUs`. There may be none although later pages have some. */
-export function findNextEnds(
-  database: Database,
+export async function findNextEnds(
+  runner: StatementRunner,
   selection: Selection,
   { after, untilUs, limit }: { readonly after: Position; readonly untilUs: number; readonly limit: number },
 ): Promise<NextEnds> {
-  return withoutSorting(database, async (runner) => {
-    const takesAll = selection.scope === null && selection.processId === null;
-    const [last] = takesAll
-      ? []
-      : await runner.run<Pick<Position, 'endedAtUs'>>(FIND_END_OF_WINDOW, [after.endedAtUs, untilUs]);
-    // This position has only a time, because the window's last row may be outside the caller's scope.
-    const windowEnd = { endedAtUs: last?.endedAtUs ?? untilUs, id: LAST_ID };
-    const bounds = [after.endedAtUs, after.id, windowEnd.endedAtUs, limit + 1];
-    const found = await runner.run<Position>(LIST_NEXT_ENDS, [...selectionValues(selection), ...bounds]);
-    const ids = found.slice(0, limit).map(({ id }) => id);
-    const { count } = onlyRow(await runner.run<{ count: number }>(COUNT_FITTING_INSTANCES, [ids]));
-    const ends = found.slice(0, Math.max(count, 1));
-    const reached = found.length > ends.length ? ends.at(-1) : undefined;
-    return { ends, isLarge: count < ends.length, reached: reached ?? windowEnd };
-  });
+  const takesAll = selection.scope === null && selection.processId === null;
+  const [last] = takesAll
+    ? []
+    : await runner.run<Pick<Position, 'endedAtUs'>>(FIND_END_OF_WINDOW, [
+        after.endedAtUs,
+        untilUs,
+        MAX_SCANNED_ROWS,
+      ]);
+  // This position has only a time, because the window's last row may be outside the caller's scope.
+  const windowEnd = { endedAtUs: last?.endedAtUs ?? untilUs, id: LAST_ID };
+  const bounds = [after.endedAtUs, after.id, windowEnd.endedAtUs, limit + 1];
+  const found = await runner.run<Position>(LIST_NEXT_ENDS, [...selectionValues(selection), ...bounds]);
+  const ids = found.slice(0, limit).map(({ id }) => id);
+  const { count } = onlyRow(await runner.run<{ count: number }>(COUNT_FITTING_INSTANCES, [ids]));
+  const ends = found.slice(0, Math.max(count, 1));
+  const reached = found.length > ends.length ? ends.at(-1) : undefined;
+  return { ends, isLarge: count < ends.length, reached: reached ?? windowEnd };
 }

@@ -52,13 +52,20 @@ for (const target of postgresqlOnly()) {
     it('H1: takes an instance whose transaction began before the last run and wrote after it', async (t) => {
       const { engine, sql, untilBlocked } = await installation(t, target);
       const id = await start(engine, 'shop', 'booking', { card: '4000056655665556' });
-      await sql.query('BEGIN; LOCK TABLE instance IN EXCLUSIVE MODE');
-      const cancelled = engine.post(`/sutra/instances/${id}/cancel`, {});
-      await untilBlocked();
-      const { ids, cursor } = await exported(engine);
-      await sql.query('COMMIT');
-      assert.deepEqual([ids, (await cancelled).status], [[], 200]);
-      assert.deepEqual((await exported(engine, { cursor })).ids, [id]);
+      const cancel = async () => (await engine.post(`/sutra/instances/${id}/cancel`, {})).body.instanceId;
+      let { cursor } = await exported(engine);
+      // The cancellation waits before its write, and the start in it.
+      for (const end of [cancel, () => start(engine, 'shop')]) {
+        await sql.query('BEGIN; LOCK TABLE instance IN EXCLUSIVE MODE');
+        const ending = end();
+        await untilBlocked();
+        const before = await exported(engine, { cursor });
+        await sql.query('COMMIT');
+        const endedId = await ending;
+        const after = await exported(engine, { cursor: before.cursor });
+        assert.deepEqual([before.ids, after.ids], [[], [endedId]]);
+        cursor = after.cursor;
+      }
     });
 
     it('H2: waits for the commit of a replica with another role, and for no reader', async (t) => {

@@ -232,7 +232,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },
   insert_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'` },
   list_ended_instances: { 2: `'-infinity'`, 3: '100' },
-  find_end_of_window: { 1: '0', 2: '9e15' },
+  find_end_of_window: { 1: '0', 2: '9e15', 3: '100' },
   list_next_ends: { 1: 'NULL', 2: 'NULL', 3: '0', 5: '9e15', 6: '10' },
   list_watched_keys: { 4: '10', 5: '0' },
   lock_ended_runs: purgingOwners,
