@@ -117,6 +117,7 @@ import * as searchableValues from './migrations/0114-searchable-values.ts';
 import * as processRetentions from './migrations/0115-process-retentions.ts';
 import * as exportCursors from './migrations/0116-exports.ts';
 import * as instanceKeys from './migrations/0117-instance-keys.ts';
+import * as reportViews from './migrations/0118-report-views.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -259,4 +260,5 @@ export const migrations: readonly Migration[] = [
   processRetentions,
   exportCursors,
   instanceKeys,
+  reportViews,
 ];

@@ -30,7 +30,7 @@ export function channelKeyOf(row: SentRow): string {
 export const READ_SEND_USE: Statement = {
   name: 'read_send_use',
   text: `
-SELECT EXISTS (SELECT FROM send_grant) OR EXISTS (SELECT FROM send_queue) AS "isInUse"`,
+SELECT EXISTS (SELECT FROM send_grant WHERE kind <> 'read') OR EXISTS (SELECT FROM send_queue) AS "isInUse"`,
 };
 
 export const readSendUse = returningOne<{ readonly isInUse: boolean }>(READ_SEND_USE);

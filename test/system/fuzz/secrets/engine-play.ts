@@ -6,7 +6,7 @@ import { accept } from '../../../support/accept.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { principalWith, type SignedIn } from '../../../support/principals.ts';
 import { packageOf } from './plan.ts';
-import { normalised, readSearchableValues, readTenant } from './readings.ts';
+import { normalised, readReports, readTenant } from './readings.ts';
 import type { Run } from './run.ts';
 import { SECRET } from './terms.ts';
 
@@ -159,13 +159,12 @@ class EnginePlay {
   async #read(extent: 'work' | 'all'): Promise<void> {
     const run = this.#run;
     if (!run.isDeclared && extent === 'work') return;
-    for (const [place, shown] of await readTenant(this.#stage.viewer, extent)) {
+    const { admin, viewer, tenant } = this.#stage;
+    const readings = await readTenant(viewer, extent);
+    if (extent === 'all') readings.push(...(await readReports(admin.engine.database, tenant)));
+    for (const [place, shown] of readings) {
       run.readings.push([place, shown]);
       if (/"withheld":"|\[withheld|hiddenBy"|unlistedBy/.test(JSON.stringify(shown))) run.marked.add(place);
     }
-    run.readings.push([
-      'searchable_value',
-      await readSearchableValues(this.#stage.admin, this.#stage.tenant),
-    ]);
   }
 }

@@ -1,5 +1,6 @@
 /** Reads a tenant in every way that its viewer can, and takes out what differs between any two runs. */
 import assert from 'node:assert/strict';
+import type { Database } from '../../../../engine/store/driver/database.ts';
 import type { TestEngine } from '../../../support/engine.ts';
 
 const ACCIDENTS: readonly (readonly [RegExp, string])[] = [
@@ -88,12 +89,15 @@ export async function readTenant(viewer: TestEngine, extent: 'work' | 'all'): Pr
   return sorted(readings);
 }
 
-/** Reports read these rows in the database, without the engine. */
-export async function readSearchableValues({ engine }: TestEngine, tenant: string): Promise<unknown> {
-  const rows = await engine.database
-    .knex('searchable_value')
-    .where({ tenant })
-    .select('ordinal', 'path', 'text_value', 'number_value', 'time_value', 'boolean_value');
-  assert.ok(rows.length > 0, 'the ordinary values have rows');
-  return sorted(JSON.parse(normalised(JSON.stringify(rows))));
+/** Reads the views for reports, whose rows an analyst gets without the engine. */
+export async function readReports(database: Database, tenant: string): Promise<[string, unknown][]> {
+  const run = (text: string) => database.run<{ row: string }>({ name: '', text }, [tenant]);
+  await run(`SELECT sutra_grant(current_user, 'read', $1::text)`);
+  const readings = [];
+  for (const view of ['instances', 'values', 'user_tasks', 'incidents']) {
+    const rows = await run(`SELECT to_json(v)::text AS row FROM report.${view} AS v WHERE tenant = $1::text`);
+    if (view === 'instances' || view === 'values') assert.ok(rows.length > 0, `${view} has rows`);
+    readings.push([`report.${view}`, rows.map(({ row }) => normalised(row)).toSorted()]);
+  }
+  return readings;
 }
