@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { listOf, option, readArguments, wholeNumber } from './harness/arguments.ts';
 import { temporaryFolder, withCleanup } from './harness/cleanup.ts';
 import { copyInstances } from './harness/copied-instances.ts';
-import { residentBytes } from './harness/cpu.ts';
+import { cpuMs, residentBytes } from './harness/cpu.ts';
 import { Database, findServer } from './harness/database.ts';
 import { runCommand, startEngine, type EngineProcess } from './harness/engine-process.ts';
 import { runBenchmark, type Report } from './harness/report.ts';
@@ -78,7 +78,12 @@ async function measure(report: Report, size: number, rounds: number): Promise<vo
       await runCommand(engine, 'export', '--cursor', join(folder, `cursor-${round}`), '--output', output);
       return (performance.now() - beganAt) / 1000;
     };
+    const cpuBeforeMs = cpuMs([engine.pid]);
     const seconds = await secondsOfRun();
+    report.record(
+      `${size}: the engine's CPU for an instance, ms`,
+      (cpuMs([engine.pid]) - cpuBeforeMs) / size,
+    );
     report.record(`${size}: all, s`, seconds);
     report.record(`${size}: instances a second`, size / seconds);
     report.record(`${size}: nothing new, s`, await secondsOfRun());

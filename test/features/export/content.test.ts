@@ -147,7 +147,8 @@ for (const target of testDatabases()) {
       const costOf = async (limit: number) => {
         const { result, statements } = await costs.of(() => page(`module=many&limit=${limit}`));
         assert.equal(result.instances.length, limit);
-        return statements;
+        // The credentials are read again after a while, whichever request comes then.
+        return statements.filter((name) => name !== 'read_credentials');
       };
       assert.deepEqual(await costOf(40), await costOf(1));
     });
