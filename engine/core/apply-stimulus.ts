@@ -67,6 +67,11 @@ export function run(step: Step, isFresh = false): AdvanceResult {
   return step.finish();
 }
 
+/** A failed or paused instance keeps the change, and moves no token. */
+export function runUnlessHalted(step: Step): AdvanceResult {
+  return isHalted(step.before) ? step.finish() : run(step);
+}
+
 /**
  * Applies the call outcomes that arrived while the instance was halted: first results, then BPMN errors, each in order of
  * arrival. An error may interrupt other calls, whose finished work must have completed by then to be compensated.

@@ -11,6 +11,7 @@ import {
   receiveMessage,
   refusal,
   run,
+  runUnlessHalted,
   taskAt,
   tokenOf,
   type StimulusOf,
@@ -159,8 +160,4 @@ export function wakeUp(step: Step): AdvanceResult {
 
 function messageOf(payload: Value): InboundMessage {
   return { payload, headers: {}, event: {}, messageType: null };
-}
-
-function runUnlessHalted(step: Step): AdvanceResult {
-  return isHalted(step.before) ? step.finish() : run(step);
 }

@@ -37,7 +37,7 @@ export interface ReadyTurn {
   readonly isDry: boolean;
   /** This is null if the turn's message is never buffered. */
   readonly buffer: BufferPlan | null;
-  /** No mailbox keeps a message without this. */
+  /** What a mailbox needs to keep the turn's message. A message without it is taken at once or refused. */
   readonly mail?: Mail | undefined;
   readonly sequence?: PlaceInSequence | undefined;
 }

@@ -1,7 +1,6 @@
 /** Lets queued messages and due timers pass one at a time, the oldest first (order.ts). */
-import { refusal, type StimulusOf, run } from '../apply-stimulus.ts';
+import { refusal, runUnlessHalted, type StimulusOf } from '../apply-stimulus.ts';
 import { findWait } from '../data/correlation.ts';
-import { isHalted } from '../halt.ts';
 import { lateCallOf } from '../late-reports.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { Failure, WaitOf } from '../state/snapshot.ts';
@@ -72,7 +71,7 @@ function correctHead(step: Step, stimulus: StimulusOf<'queueHead'>): AdvanceResu
     removeHead(step, queue, null);
   } else replaceQueue(step, queue, { ...notDue(queue), head });
   // The end of a block may have waited for the message.
-  return isHalted(step.before) ? step.finish() : run(step);
+  return runUnlessHalted(step);
 }
 
 function queueWithHead({ queues }: Step, { queueId, number }: QueuePlace): MessageQueue | undefined {

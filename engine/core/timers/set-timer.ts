@@ -1,6 +1,5 @@
 /** Moves one timer on an operator's command. A failed or paused instance takes this too. */
-import { endedRefusal, isEnded, refusal, run, type StimulusOf } from '../apply-stimulus.ts';
-import { isHalted } from '../halt.ts';
+import { endedRefusal, isEnded, refusal, runUnlessHalted, type StimulusOf } from '../apply-stimulus.ts';
 import { waitForTime } from '../semantics/event-waits.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import type { Step } from '../state/step.ts';
@@ -28,5 +27,5 @@ export function setTimer(step: Step, { waitId, dueAtMs }: StimulusOf<'setTimer'>
   waitForTime(step, step.holderOf(wait), elementId, times, trigger, memory);
   step.historyIn(step.scopeOf(wait), 'timerMoved', elementId, { dueAtMs });
   // The end of a block may have waited for the timer.
-  return isHalted(before) ? step.finish() : run(step);
+  return runUnlessHalted(step);
 }

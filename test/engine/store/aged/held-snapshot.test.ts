@@ -258,6 +258,11 @@ for (const target of postgresqlOnly()) {
         .get('sutra_database_dead_rows')()
         .find(({ labels }) => labels.table === 'external_task');
       assert.ok(dead.value >= DEAD_ROWS);
+      const [stored] = gauges.get('sutra_database_stored_bytes')();
+      const [{ tasks, all }] = await meter.sql(
+        `SELECT pg_total_relation_size('external_task')::float8 AS tasks, pg_database_size(current_database())::float8 AS all`,
+      );
+      assert.ok(tasks < stored.value && stored.value < all, `${tasks} < ${stored.value} < ${all}`);
     });
 
     it('an engine changes to positions by itself, and hands out its tasks as before', async (test) => {
