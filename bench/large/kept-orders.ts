@@ -54,7 +54,7 @@ function requestsFor(key: string): Readonly<Record<string, readonly string[]>> {
     'search by key': list(`key=${key}`),
     'search by value': list(`variable=request.id&value=${key}`),
     overview: ['incidents/summary', 'processes', 'queues', 'throughput'].map((path) => `/sutra/${path}`),
-    timings: ['/sutra/timings'],
+    timings: [`/sutra/timings?processId=${PLACE.module}`],
     "Camunda's running instances": ['/engine-rest/process-instance?maxResults=50'],
     "Camunda's instances with an incident": ['/engine-rest/process-instance?withIncident=true&maxResults=50'],
   };
