@@ -54,6 +54,7 @@ export const READ_NOTHING_AGED = names(`
   count_sent_notices follow_activation lock_notice_sender
   count_revisions delete_runnable_files insert_repaired_files mark_checked_files raise_revision read_repair_target read_revision
   list_old_secrets
+  insert_searchable_values read_value_coverage restart_value_backfill
   list_deleted_ends list_end_writers note_dropped_instances raise_horizon read_horizon
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
   read_moved_tenants forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
@@ -114,6 +115,7 @@ export const USUAL = names(`
   adopt_messages delete_queued_messages read_in_transit read_oldest_sent read_queued_message return_to_buffer
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
+  delete_readable_values delete_searchable_values list_searchable_instances touch_instance_at_turn
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
   find_timer_letters lock_named_schedule note_schedule_run pause_schedule resume_schedule
   count_schedule_skips hasten_delivery read_lateness
