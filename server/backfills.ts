@@ -1,7 +1,7 @@
 /** Lists the backfills by the names of their rows in the table `backfill`. */
 import { createBackfillLoop, type Backfill, type BackfillLoop } from '../engine/scheduler/backfill-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
-import { VALUE_BACKFILL } from '../engine/store/instances/searchable-values.ts';
+import { VALUE_BACKFILL } from '../engine/store/searchable/searchable-values.ts';
 import type { Services } from './api/services.ts';
 import { doubtBackfill, searchBackfill, valueBackfill } from './instance-backfill.ts';
 

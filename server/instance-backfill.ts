@@ -13,13 +13,13 @@ import {
   listInstancesToFill,
   type BackfillRow,
 } from '../engine/store/instances/search-backfill.ts';
-import {
-  listSearchableInstances,
-  replaceSearchableValues,
-} from '../engine/store/instances/searchable-values.ts';
 import { insertMissingUserTasks } from '../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../engine/store/queries/instances.ts';
 import { wholeInstance, type WholeInstance } from '../engine/store/queries/whole-instance.ts';
+import {
+  listSearchableInstances,
+  replaceSearchableValues,
+} from '../engine/store/searchable/searchable-values.ts';
 import { wakeInstance } from '../engine/store/triggers/timers.ts';
 import type { Services } from './api/services.ts';
 

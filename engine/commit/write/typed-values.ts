@@ -7,7 +7,7 @@ import { pointOf } from '../../../definitions/feel/temporal/date-time.ts';
 import { fieldsFromText } from '../../../definitions/feel/temporal/parse.ts';
 import { DAY_MS } from '../../../definitions/model/time/local-time.ts';
 import type { Scope } from '../../core/state/snapshot.ts';
-import type { TypedValue } from '../../store/instances/searchable-values.ts';
+import type { TypedValue } from '../../store/searchable/searchable-values.ts';
 
 /**
  * Lists the values at the path. Equal items of a list count each. A called process or a sub-process often has a copy of a

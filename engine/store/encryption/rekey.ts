@@ -11,7 +11,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
-import { deleteReadableValues, restartValueBackfill } from '../instances/searchable-values.ts';
+import { deleteReadableValues, restartValueBackfill } from '../searchable/searchable-values.ts';
 import { AesCipher } from './aes-cipher.ts';
 import { awaitWriters, guardTables, readKeyState, writeKeyState, type KeyState } from './key-state.ts';
 import { keysOf, missingKeys, neededWith, type Keys } from './keyring.ts';

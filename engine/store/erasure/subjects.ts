@@ -2,7 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
-import { termData, termIds, type Term } from '../instances/terms.ts';
+import { termData, termIds, type Term } from '../searchable/terms.ts';
 
 export interface SubjectRow extends Term {
   readonly instanceId: string;

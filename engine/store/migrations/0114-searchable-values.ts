@@ -34,7 +34,7 @@ CREATE TABLE searchable_value (
   PRIMARY KEY (instance_id, ordinal),
   CONSTRAINT searchable_value_type CHECK (num_nonnulls(text_value, number_value, boolean_value) = 1)
 );
--- The searches in queries/value-ranges.ts.
+-- The searches in searchable/value-ranges.ts.
 CREATE INDEX searchable_value_number ON searchable_value (tenant, path, number_value, instance_id) WHERE number_value IS NOT NULL;
 CREATE INDEX searchable_value_time ON searchable_value (tenant, path, time_value, instance_id) WHERE time_value IS NOT NULL;
 

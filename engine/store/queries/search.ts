@@ -4,7 +4,13 @@ import { timeOfId } from '../../../base/new-id.ts';
 import { persistenceUnavailable } from '../driver/connection-errors.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { onlyRow, returningRows } from '../driver/returning.ts';
-import { termIds, type Term } from '../instances/terms.ts';
+import { termIds, type Term } from '../searchable/terms.ts';
+import {
+  idsInRangeSql,
+  listIdsInRange,
+  listIdsInRangeAmong,
+  type RangeLookup,
+} from '../searchable/value-ranges.ts';
 import { hasSortIds, readNewestFirst, type InstanceListQuery } from './instance-order.ts';
 import { boundsOf, IDS_BY_KEY, INSTANCE_LIST, instancesMatching, type InstanceFilter } from './instances.ts';
 import {
@@ -17,7 +23,6 @@ import {
   type Page,
   type PageRequest,
 } from './list.ts';
-import { idsInRangeSql, listIdsInRange, listIdsInRangeAmong, type RangeLookup } from './value-ranges.ts';
 
 export interface SearchedDeployment {
   readonly id: string;

@@ -3,7 +3,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { readNumberLiteral } from '../../../definitions/data/values/number-literal.ts';
 import { leafText } from '../../../definitions/data/values/value-path.ts';
 import { timeOf } from '../../../engine/commit/write/typed-values.ts';
-import type { ValueRange } from '../../../engine/store/queries/value-ranges.ts';
+import type { ValueRange } from '../../../engine/store/searchable/value-ranges.ts';
 import { isInOrder } from '../views/value-range.ts';
 import type { ValueQuery } from '../views/value-search.ts';
 

@@ -18,7 +18,6 @@ import { marksOf } from '../../../engine/core/secrets/snapshot-marks.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { processesOf, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
-import { readValueCoverage } from '../../../engine/store/instances/searchable-values.ts';
 import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
 import {
   readInstances,
@@ -40,8 +39,9 @@ import {
   type Lookup,
   type SearchedDeployment,
 } from '../../../engine/store/queries/search.ts';
-import type { ValueRange } from '../../../engine/store/queries/value-ranges.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
+import { readValueCoverage } from '../../../engine/store/searchable/searchable-values.ts';
+import type { ValueRange } from '../../../engine/store/searchable/value-ranges.ts';
 import { isInRange } from './value-range.ts';
 
 export type ValueQuery = {

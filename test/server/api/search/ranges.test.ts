@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LAST_ID } from '../../../../engine/store/queries/list.ts';
-import { listIdsInRange } from '../../../../engine/store/queries/value-ranges.ts';
+import { listIdsInRange } from '../../../../engine/store/searchable/value-ranges.ts';
 import { Meter } from '../../../engine/store/aged/meter.ts';
 import { postgresqlOnly, testDatabases } from '../../../support/database.ts';
 import { keysEnv } from '../../../support/encryption.ts';

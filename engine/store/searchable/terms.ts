@@ -2,7 +2,7 @@
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
-import { valueIdOf } from './values.ts';
+import { valueIdOf } from '../instances/values.ts';
 
 /** An entry of the search index: a value, and the variable path at which an instance has it. */
 export interface Term {

@@ -9,7 +9,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { onlyRow, returningNothing } from '../driver/returning.ts';
 import type { BackfillPass } from '../format/backfills.ts';
-import type { BackfillRow } from './search-backfill.ts';
+import type { BackfillRow } from '../instances/search-backfill.ts';
 
 /** Exactly one of `text`, `number` and `boolean` is set. A text that names an instant also has a `time`. */
 export interface TypedValue {

@@ -1,7 +1,7 @@
 /** Finds the instances that have a row of `searchable_value` within a range. Uses the table's indexes of numbers and of times. */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
-import { runComposed } from './list.ts';
+import { runComposed } from '../queries/list.ts';
 
 /** Both bounds belong to the range, and one may be missing. They are written like the values of `TypedValue`. */
 export interface ValueRange {
