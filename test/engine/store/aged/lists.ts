@@ -68,7 +68,7 @@ const NATIVE = {
     read: listInstances,
     indexed:
       'scope status processId deploymentId tenant module createdAfter createdBefore endedAfter idSuffix ids key aliasValue',
-    elsewhere: 'aliasName variable value ends',
+    elsewhere: 'aliasName variable value valueFrom valueTo ends',
     scans: { idSuffix: byPeriod('instance'), key: BY_ALIAS, aliasValue: BY_ALIAS },
   },
   runs: { read: listRuns, indexed: 'scope tenant idSuffix endedAfter', scans: { idSuffix: byPeriod('run') } },
@@ -87,7 +87,7 @@ const NATIVE = {
     read: (database, { scope, ...filter }, page) =>
       listUserTasks(database, { ...EVERYONE, all: scope }, filter, { order: 'created', ...page }),
     indexed: 'scope tenant processId instanceId assignee candidateUser candidateGroup',
-    elsewhere: 'mine title completed completedBy variable value',
+    elsewhere: 'mine title completed completedBy variable value valueFrom valueTo',
     scans: {
       common: [
         'user_task',
