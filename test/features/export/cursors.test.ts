@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import pg from 'pg';
-import type { EmbeddedDatabase } from '../../../engine/store/embedded/database.ts';
+import { openScratchDatabase } from '../../../engine/store/embedded/scratch-database.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly, testDatabases, type TestTarget } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
@@ -187,26 +187,24 @@ for (const target of testDatabases()) {
   });
 }
 
-for (const target of testDatabases().filter(({ name }) => name === 'embedded')) {
-  it('H3: misses nothing if the clock stands still or goes back, and refuses if a restore has lost the horizon too', async (t) => {
-    const database = (await target.open()) as EmbeddedDatabase;
-    const engine = await TestEngine.start({ database });
-    t.after(() => engine.stop());
-    await engine.deploy(shop('shop'));
-    const nowMs = Date.now();
-    let cursor: string | undefined;
-    for (const clockMs of [nowMs, nowMs, nowMs, nowMs - 60_000, nowMs - 60_000, nowMs + 1]) {
-      await database.setClock(clockMs);
-      const id = await start(engine, 'shop');
-      const run = await exported(engine, { cursor });
-      assert.deepEqual(run.ids, [id]);
-      cursor = run.cursor;
-    }
-    await database.run({ name: '', text: `UPDATE export_horizon SET at = at - interval '1 hour'` }, []);
-    await database.setClock(nowMs - 60_000);
-    await assert.rejects(exported(engine, { cursor }), { code: 'SUTRA.EXPORT.CLOCK_BEHIND' });
-    await database.setClock(nowMs + 60_000);
+it('H3: misses nothing if the clock stands still or goes back, and refuses if a restore has lost the horizon too', async (t) => {
+  const database = await openScratchDatabase();
+  const engine = await TestEngine.start({ database });
+  t.after(() => engine.stop());
+  await engine.deploy(shop('shop'));
+  const nowMs = Date.now();
+  let cursor: string | undefined;
+  for (const clockMs of [nowMs, nowMs, nowMs, nowMs - 60_000, nowMs - 60_000, nowMs + 1]) {
+    await database.setClock(clockMs);
     const id = await start(engine, 'shop');
-    assert.deepEqual((await exported(engine, { cursor })).ids, [id]);
-  });
-}
+    const run = await exported(engine, { cursor });
+    assert.deepEqual(run.ids, [id]);
+    cursor = run.cursor;
+  }
+  await database.run({ name: '', text: `UPDATE export_horizon SET at = at - interval '1 hour'` }, []);
+  await database.setClock(nowMs - 60_000);
+  await assert.rejects(exported(engine, { cursor }), { code: 'SUTRA.EXPORT.CLOCK_BEHIND' });
+  await database.setClock(nowMs + 60_000);
+  const id = await start(engine, 'shop');
+  assert.deepEqual((await exported(engine, { cursor })).ids, [id]);
+});
