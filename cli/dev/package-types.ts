@@ -9,7 +9,7 @@ import {
 } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
-import { repliesOnChannel } from './channel-replies.ts';
+import { repliesOnChannel } from './replies/channel-replies.ts';
 import { declareSchemas, type SchemaDeclarations } from './schema-declarations.ts';
 import { VariableDeclarations } from './variable-declarations.ts';
 
@@ -43,10 +43,7 @@ export function packageTypes(model: PackageModel): string {
   const variables = processes.flatMap((each) => block(quoted(each.id), declarations.linesOf(each)));
   const starts = processes
     .filter(({ start }) => start.length > 0)
-    .map(({ id, inputs }) => {
-      const type = inputs === undefined ? `Types["variables"][${quoted(id)}]` : declarations.startOf(inputs);
-      return `${quoted(id)}: ${type};`;
-    });
+    .map((each) => `${quoted(each.id)}: ${declarations.startOf(each)};`);
   const requiredInputs = processes
     .filter(({ inputs }) => [...(inputs?.values() ?? [])].some(({ isOptional }) => !isOptional))
     .map(({ id }) => `${quoted(id)}: true;`);

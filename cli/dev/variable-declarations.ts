@@ -4,16 +4,19 @@ import { variablesOf } from '../../definitions/checks/expressions/process-variab
 import { fieldsOfTask, requiredNamesOf } from '../../definitions/checks/types/form-types.ts';
 import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
 import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
+import type { Expression } from '../../definitions/feel/ast.ts';
 import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
 import type { FeelType } from '../../definitions/feel/compile/conformance.ts';
 import type { ProcessDefinition, UserTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { Origin } from '../../definitions/model/variables/reads-and-writes.ts';
+import { namesReadIn, type Origin } from '../../definitions/model/variables/reads-and-writes.ts';
 import { RESULT_VARIABLE, type InputDeclaration } from '../../definitions/model/variables/signature.ts';
 
 const UNKNOWN = 'unknown';
 /** Types share their parts and may contain themselves, so one type spells out at most this many objects. */
 const MAX_OBJECTS = 100;
+/** An expression reads a message under these names. */
+const OF_MESSAGE: readonly string[] = ['payload', 'header', 'event'];
 
 export class VariableDeclarations {
   readonly #facts: PackageFacts;
@@ -41,7 +44,39 @@ export class VariableDeclarations {
   /** Every variable is optional, because an instance may not have come to the step that writes it. */
   linesOf(process: ProcessDefinition): string[] {
     const types = this.#typesOf(process);
-    const { types: named, isComplete } = variablesOf(process, this.#facts.payloads);
+    const { isComplete } = variablesOf(process, this.#facts.payloads);
+    const variables = this.#variablesOf(process, (name) => isComplete || types.isSetOnlyByName(name));
+    // A variable that no step sets is there if the start or a merged result gives it.
+    const unset = isComplete
+      ? []
+      : [...namesReadIn(process)].filter((name) => !variables.has(name) && !OF_MESSAGE.includes(name));
+    return [...variables, ...unset.map((name) => [name, UNKNOWN] as const)].map(
+      ([name, type]) => `${JSON.stringify(name)}?: ${type};`,
+    );
+  }
+
+  /** Returns the type of the variables that start a process by its id. Without `inputs`, they may have any name. */
+  startOf(process: ProcessDefinition): string {
+    const { inputs } = process;
+    if (inputs === undefined) {
+      const typed = [...this.#variablesOf(process, () => false)].filter(([, type]) => type !== UNKNOWN);
+      const members = typed.map(([name, type]) => `${JSON.stringify(name)}?: ${type}`);
+      return `{ ${[...members, '[name: string]: unknown'].join('; ')} }`;
+    }
+    const members = [...inputs.values()].map(
+      (input) =>
+        `${JSON.stringify(input.name)}${input.isOptional ? '?' : ''}: ${unionText(this.#membersOfInput(input))}`,
+    );
+    return members.length === 0 ? 'Record<string, never>' : `{ ${members.join('; ')} }`;
+  }
+
+  /** @param isInferred tells whether a variable has the types of its steps even if no schema, form or decision declares them */
+  #variablesOf(
+    process: ProcessDefinition,
+    isInferred: (name: string) => boolean,
+  ): ReadonlyMap<string, string> {
+    const types = this.#typesOf(process);
+    const named = variablesOf(process, this.#facts.payloads).types;
     const written = new Map([...named.keys()].map((name) => [name, new Set<string>()]));
     for (const input of process.inputs?.values() ?? [])
       written.set(input.name, new Set(this.#membersOfInput(input)));
@@ -50,38 +85,39 @@ export class VariableDeclarations {
     if (result !== null)
       getOrAdd(written, RESULT_VARIABLE, () => new Set<string>()).add(this.#text(result.type, []));
     const merged = new Map<string, Set<string>>();
+    const undeclared = new Set<string>();
     for (const write of [...process.nodes.keys()].flatMap((id) => types.graph.at(id).writes)) {
       const { origin } = write;
       const isMerged = write.path.length === 0;
       const channel = isMerged ? null : channelOf(origin);
+      const constants = isMerged ? null : constantTypesOf(origin);
       for (const {
         path: [name = '', ...inside],
         value,
       } of types.fieldsOf(write).fields) {
         const members = getOrAdd(isMerged ? merged : written, name, () => new Set<string>());
         this.#objectCount = 0;
+        if (!isMerged && !value.isDeclared) undeclared.add(name);
         if (channel !== null) members.add(this.#byChannel.get(channel) ?? UNKNOWN);
-        else if (!this.#isFollowed || inside.length > 0 || !(value.isDeclared || isComplete))
+        else if (!this.#isFollowed || inside.length > 0 || !(value.isDeclared || isInferred(name)))
           members.add(UNKNOWN);
-        else for (const member of this.#membersOf(value.type, origin)) members.add(member);
+        else for (const member of constants ?? this.#membersOf(value.type, origin)) members.add(member);
+        // A declared variable begins as null.
+        if (constants !== null && process.variables.has(name)) members.add('null');
       }
     }
-    // A variable that a step names keeps that step's type, also if a form or a merged result may change it.
-    for (const [name, members] of merged)
-      if ((written.get(name)?.size ?? 0) === 0) written.set(name, members);
-    const lines = [...written].map(
-      ([name, members]) => `${JSON.stringify(name)}?: ${unionText([...members])};`,
-    );
-    return isComplete ? lines : [...lines, '[name: string]: unknown;'];
-  }
-
-  /** Returns the type of the variables that start a process with these inputs. */
-  startOf(inputs: ReadonlyMap<string, InputDeclaration>): string {
-    const members = [...inputs.values()].map(
-      (input) =>
-        `${JSON.stringify(input.name)}${input.isOptional ? '?' : ''}: ${unionText(this.#membersOfInput(input))}`,
-    );
-    return members.length === 0 ? 'Record<string, never>' : `{ ${members.join('; ')} }`;
+    // A value that depends on itself is unknown to lint.
+    for (const [name, members] of written) {
+      const isOwn = this.#isFollowed && process.inputs?.has(name) !== true && isInferred(name);
+      if (members.has(UNKNOWN) && isOwn && types.staysNumber(name))
+        written.set(name, new Set(['number', 'null']));
+    }
+    // A declared type of a step outlasts a form or a merged result that may change the variable.
+    for (const [name, members] of merged) {
+      const own = written.get(name) ?? new Set<string>();
+      if (own.size === 0 || undeclared.has(name)) written.set(name, new Set([...own, ...members]));
+    }
+    return new Map([...written].map(([name, members]) => [name, unionText([...members])]));
   }
 
   #membersOfInput({ type, isOptional }: InputDeclaration): readonly string[] {
@@ -163,6 +199,18 @@ function jsonTypeOf(type: FeelType): string {
     return type.kind === 'number' || type.kind === 'boolean' ? type.kind : 'string';
   const members = [...type.entries].map(([name, entry]) => `${JSON.stringify(name)}: ${jsonTypeOf(entry)}`);
   return members.length === 0 ? 'object' : `{ ${members.join('; ')} }`;
+}
+
+/** Lists the types of an expression that can only give constants, or returns null. A text is a type of its own. */
+function constantTypesOf(origin: Origin): readonly string[] | null {
+  const typesOf = (node: Expression): readonly string[] | null => {
+    if (node.kind === 'string') return [JSON.stringify(node.value)];
+    if (node.kind === 'number' || node.kind === 'boolean' || node.kind === 'null') return [node.kind];
+    if (node.kind !== 'if') return null;
+    const [ofThen, ofElse] = [typesOf(node.consequent), typesOf(node.alternative)];
+    return ofThen && ofElse && [...ofThen, ...ofElse];
+  };
+  return origin.kind === 'mapping' || origin.kind === 'script' ? typesOf(origin.expression.tree) : null;
 }
 
 /** Returns the channel whose schema the whole value has passed. */

@@ -112,3 +112,72 @@ const text: string | undefined = (await client.send('/ask', {})).reply?.total;
 `;
   assert.equal(compilerErrors(t, program), '');
 });
+
+it('a variable has the type of its numbers and texts, and a misspelt one does not compile', (t) => {
+  const alias = { id: '=payload.id' };
+  const { model, findings } = compilePackage(
+    filesOf({
+      'channels.yaml': {
+        channels: [
+          { name: 'open', transport: 'http', bind: 'POST /open' },
+          { name: 'work', transport: 'pull' },
+        ],
+      },
+      'schemas/opened/default.json': {
+        type: 'object',
+        required: ['id'],
+        properties: { id: { type: 'number' } },
+      },
+      'forms/check.json': { properties: { label: { type: 'string' } } },
+      plan: {
+        steps: [
+          { start: 'open', alias },
+          { id: 'begin', set: { months: 0, state: '="new"', label: '="none"' } },
+          { reply: { body: '={id: 1}', schema: 'urn:opened' } },
+          { id: 'check', 'user-task': 'Check', form: 'check' },
+          {
+            try: [{ call: 'work', input: 'none', output: 'answer' }],
+            'on-error': {
+              steps: [{ id: 'lapse', set: { state: '=if months > 1 then "lapsed" else "declined"' } }],
+            },
+          },
+          { id: 'count', set: { months: '=months + 1', price: 10 } },
+          { repeat: { until: '=price > 99' }, steps: [{ id: 'raise', set: { price: '=price * 2' } }] },
+        ],
+      },
+      given: { steps: [{ set: { before: '=state', state: '="done"', total: 1, sum: '=amount + 1' } }] },
+      merging: { steps: [{ set: { state: '="new"' } }, { call: 'work', input: 'none', merge: true }] },
+    }),
+  );
+  assert.ok(model, JSON.stringify(findings));
+  const program = `${packageTypes(model)}
+import { createClient } from 'sutra-engine/worker';
+const client = createClient<Types>({ baseUrl, tenant: 't', module: 'm' });
+(await client.sendAndWait('/open', {}, { timeout: 'PT1M' })).reply?.id satisfies number | undefined;
+const plan = (await client.getInstanceByKey('A-1', { processId: 'plan' }))?.variables;
+plan?.months satisfies number | null | undefined;
+plan?.price satisfies number | null | undefined;
+plan?.state satisfies 'new' | 'lapsed' | 'declined' | undefined;
+plan?.label === 'typed by a person';
+// @ts-expect-error
+plan?.state === 'lasped';
+// @ts-expect-error
+plan?.monts;
+// @ts-expect-error
+await client.getInstanceByKey('A-1', { processId: 'paln' });
+
+await client.start('given', { state: 1, amount: 2, other: 3 });
+const given = (await client.getInstanceByKey('A-1', { processId: 'given' }))?.variables;
+given?.total satisfies number | undefined;
+given?.amount;
+// @ts-expect-error: the start may give any value, and the flow reads it
+given?.state satisfies string | undefined;
+// @ts-expect-error
+given?.amuont;
+
+const any = await client.getInstanceByKey('A-1');
+// @ts-expect-error: a worker may replace it
+if (any?.processId === 'merging') any.variables.state satisfies string | undefined;
+`;
+  assert.equal(compilerErrors(t, program), '');
+});

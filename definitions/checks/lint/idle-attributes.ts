@@ -14,6 +14,7 @@ import type { PackageModel } from '../../model/package-model.ts';
 import { reachedFrom, WriteGraph } from '../../model/variables/write-graph.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { familyOf } from './called-processes.ts';
+import { takesRequest } from './held-senders.ts';
 import { warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 
 /** Makes a warning of each reason. A reason that does not apply is given as false. */
@@ -155,22 +156,13 @@ function idleReplies(process: ProcessDefinition, model: PackageModel): readonly 
 function repliesBeforeRequests(process: ProcessDefinition, model: PackageModel): readonly ReplyDefinition[] {
   if (repliesOf(process).length === 0) return [];
   const startIds = new Set(startPointsOf(process).map(({ nodeId }) => nodeId));
-  const takesRequest = (node: FlowNode): boolean =>
-    channelsInto(node).some((name) => {
-      const channel = model.channels.get(name);
-      return (
-        channel?.ackMode === 'on-complete' &&
-        channel.direction !== 'outbound' &&
-        transportKindOf(channel)?.canReply === true
-      );
-    });
   const calledTakesRequest =
     familyOf(model, process)?.some(
-      (other) => other !== process && [...other.nodes.values()].some(takesRequest),
+      (other) => other !== process && [...other.nodes.values()].some((node) => takesRequest(model, node)),
     ) ?? true;
   const nodes = [...process.nodes.values()];
   const takers = nodes.filter((node) =>
-    node.kind === 'callActivity' ? calledTakesRequest : !startIds.has(node.id) && takesRequest(node),
+    node.kind === 'callActivity' ? calledTakesRequest : !startIds.has(node.id) && takesRequest(model, node),
   );
   const graph = new WriteGraph(process);
   const points = takers.map(({ id }) => graph.at(id).worked);
@@ -178,12 +170,4 @@ function repliesBeforeRequests(process: ProcessDefinition, model: PackageModel):
   return nodes.flatMap((node) =>
     'reply' in node && node.reply !== null && !after.has(graph.at(node.id).exit) ? [node.reply] : [],
   );
-}
-
-/** A call without a source of its own takes its answer from the channel of its request. */
-function channelsInto(node: FlowNode): readonly string[] {
-  const names = messageTriggersOf(node).map(({ source }) => source.channel);
-  return names.length === 0 && 'implementation' in node && node.implementation.kind === 'channel'
-    ? [node.implementation.channel]
-    : names;
 }

@@ -60,6 +60,7 @@ export class VariableTypes {
   readonly #asking = new Set<string>();
   readonly #fields = new Map<PlacedWrite, Fields>();
   readonly #called = new Map<CallActivity, VariableTypes>();
+  readonly #setOnlyByName = new Map<string, boolean>();
   readonly #stack: readonly ProcessDefinition[];
 
   /** Returns the types of each process, however it was started. */
@@ -129,19 +130,55 @@ export class VariableTypes {
     return [...new Set([...given, ...written].map(({ type }) => type))].filter(({ kind }) => kind !== 'null');
   }
 
+  /**
+   * Tells whether the variable has only the values of the steps that are known to set it. That is not so if a step may set any
+   * variable, or if the start may give a value that the process reads. The variables of a worker's error do not count.
+   */
+  isSetOnlyByName(name: string): boolean {
+    return getOrAdd(this.#setOnlyByName, name, () => {
+      const { graph } = this;
+      const merges = (graph.writesByName.get(undefined) ?? []).flatMap(({ write }) => write ?? []);
+      const isOpen = merges.some(
+        (write) => write.origin.kind !== 'error-report' && this.fieldsOf(write).isOpen,
+      );
+      if (isOpen || this.#isOfCamunda || this.facts.isExhausted) return false;
+      const isGivenAt = (site: Site): boolean =>
+        this.#writesReaching(name, site, graph.scopesAround(site.scopeId)).reachesStart;
+      return !this.#startsWithAny || !graph.sitesReading(name).some(isGivenAt);
+    });
+  }
+
   /** Tells whether variables that the model does not name can be there. */
   isOpenAt(site: Site): boolean {
     return this.lookUp(NO_NAME, site) !== 'missing';
   }
 
-  evaluate({ tree, dialect, names, text }: CompiledExpression, site: Site): Known {
+  /** @param assumed the types that some variables are taken to have */
+  evaluate(
+    { tree, dialect, names, text }: CompiledExpression,
+    site: Site,
+    assumed?: ReadonlyMap<string, Known>,
+  ): Known {
     this.facts.spend(text.length);
-    const read = new Map(names.map((name) => [name, orUnknown(this.lookUp(name, site))]));
+    const read = new Map(
+      names.map((name) => [name, assumed?.get(name) ?? orUnknown(this.lookUp(name, site))]),
+    );
     const types = new Map([...read].map(([name, { type }]) => [name, type]));
     const value = derived(checkExpression(tree, { names: types, unknownNames: 'nothing', dialect }).type, [
       ...read.values(),
     ]);
     return value.depth < MAX_DEPTH ? { ...value, depth: value.depth + 1 } : unknown;
+  }
+
+  /** Tells whether each step that names the variable gives it a number, provided that it had one before, as `total * 2` does. */
+  staysNumber(name: string): boolean {
+    const assumed = new Map([[name, derived(simple('number'), [])]]);
+    const writes = (this.graph.writesByName.get(name) ?? []).flatMap(({ write }) => write ?? []);
+    const givesNumber = ({ path, origin, site }: PlacedWrite): boolean =>
+      path.length === 1 &&
+      (origin.kind === 'mapping' || origin.kind === 'script') &&
+      this.evaluate(origin.expression, site, assumed).type.kind === 'number';
+    return writes.length > 0 && writes.every(givesNumber);
   }
 
   /** Lists the variables that the model names, whether or not they can be there at a given site. */

@@ -61,6 +61,7 @@ export class WriteGraph {
   readonly #points = new Map<string, NodePoints>();
   /** Every compensation handler leads here, and this leads to each event that waits for one. */
   readonly #undone = new Point();
+  #readingSites: ReadonlyMap<string, readonly Site[]> | undefined;
 
   constructor(process: ProcessDefinition) {
     this.process = process;
@@ -128,6 +129,24 @@ export class WriteGraph {
     for (const expression of atBegin) if (!placed.has(expression)) add(expression, begun);
     for (const expression of atEnd) if (!placed.has(expression)) add(expression, ran, exit);
     return new Map([...points].map(([expression, own]) => [expression, { points: own, scopeId: node.id }]));
+  }
+
+  /** Lists the sites of the steps and conditions whose expressions read the variable. */
+  sitesReading(name: string): readonly Site[] {
+    this.#readingSites ??= this.#findReadingSites();
+    return this.#readingSites.get(name) ?? [];
+  }
+
+  #findReadingSites(): ReadonlyMap<string, readonly Site[]> {
+    const sites = new Map<string, Site[]>();
+    const add = ({ names }: CompiledExpression, site: Site): void => {
+      for (const name of names) getOrAdd(sites, name, () => []).push(site);
+    };
+    for (const node of this.process.nodes.values())
+      for (const [expression, site] of this.sitesIn(node)) add(expression, site);
+    for (const { condition, sourceId } of this.process.flows.values())
+      if (condition !== null) add(condition, { points: [this.at(sourceId).exit], scopeId: sourceId });
+    return sites;
   }
 
   /** This runs before the ends of scopes are connected, so that the walk does not leave the scope of an event. */

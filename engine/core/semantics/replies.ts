@@ -10,15 +10,15 @@
  *    The sender of an exclusive handler's message gets no reply but that of its own run.
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
+import {
+  leadsToReply,
+  leadsToSpareReply,
+  leavesEarlierRequests,
+  type PathPlace,
+} from '../../../definitions/model/later-replies.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
-import {
-  isReply,
-  ReplyPairs,
-  SPARE_REPLY,
-  staysOpen,
-  isExclusive,
-} from '../../../definitions/model/paths.ts';
+import { isExclusive, staysOpen } from '../../../definitions/model/paths.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
@@ -116,17 +116,17 @@ export function sendReply(
     return;
   }
   const open = requestsOf(token);
-  const requestIds = open.length > 1 && leavesEarlierRequests(step, token) ? open.slice(-1) : open;
+  const requestIds = open.length > 1 && answersOnlyLast(step, token) ? open.slice(-1) : open;
   step.effects.push({ kind: 'reply', requestIds, ...reply });
   for (let each: LiveToken | null = token; each !== null; each = each.scope.owner)
     forgetRequests(each, requestIds);
 }
 
 /** Whether the earlier requests of the replying token wait for a later reply on its path (R2). */
-function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
-  if (leadsToReply(step, token, true)) return true;
-  if (!leadsToSpareReply(step, token, true)) return false;
-  if (leadsToSpareReply(step, token, false)) return true;
+function answersOnlyLast(step: Step, token: LiveToken): boolean {
+  const place = placeOf(step, token);
+  if (leavesEarlierRequests(place)) return true;
+  if (!leadsToSpareReply(place, true)) return false;
   const earlierIds = requestsOf(token).slice(0, -1);
   if (earlierIds.some((id) => awaitsReply(step, id))) {
     const detail = { processId: token.scope.graph.process.id };
@@ -147,23 +147,16 @@ function awaitsReply({ before: { replyTo }, root, context }: Step, requestId: st
   return (start?.source.ack ?? context.channels?.ackModeOf?.(replyTo.channel)) !== 'on-persist';
 }
 
-function leadsToSpareReply(
-  step: Step,
-  { scope, elementId }: LiveToken,
-  passesUnknown: boolean,
-  unanswered = 0,
-): boolean {
-  const count = pairsAt(step, scope, passesUnknown).after(
-    scope.graph.process,
-    scope.graph.node(elementId),
-    unanswered,
-  );
-  const caller = processScopeOf(scope).owner;
-  return count === SPARE_REPLY || (caller !== null && leadsToSpareReply(step, caller, passesUnknown, count));
-}
-
-function pairsAt({ context }: Step, { deploymentId }: LiveScope, passesUnknown: boolean): ReplyPairs {
-  return new ReplyPairs((id) => context.calls?.get(deploymentId, id), passesUnknown);
+function placeOf(step: Step, { scope, elementId }: LiveToken): PathPlace {
+  const placeOfOwner = ({ owner }: LiveScope): PathPlace | null => owner && placeOf(step, owner);
+  return {
+    process: scope.graph.process,
+    node: scope.graph.node(elementId),
+    isInFrame: scope.kind === 'frame',
+    processOf: (id) => step.context.calls?.get(scope.deploymentId, id),
+    owner: () => placeOfOwner(scope),
+    caller: () => placeOfOwner(processScopeOf(scope)),
+  };
 }
 
 /**
@@ -183,36 +176,12 @@ export function addressReplies(step: Step): void {
       replies.slice(number + 1).some((later) => later.effect.requestIds?.at(-1) === id) ||
       [...step.tokens.values()].some(
         (token) =>
-          !token.childScopes?.size && isBeside(requestsOf(token), id) && leadsToReply(step, token, false),
+          !token.childScopes?.size &&
+          isBeside(requestsOf(token), id) &&
+          leadsToReply(placeOf(step, token), false),
       );
     const requestIds = all.filter((id, at) => at === all.length - 1 || !hasOwnReply(id));
     step.effects[index] = { ...effect, requestIds };
     for (const token of step.tokens.values()) forgetRequests(token, requestIds);
   }
-}
-
-/**
- * Whether sequence flows lead from the token to a reply, also out of its sub-processes.
- * @param isReplying the token's own reply does not count, and neither does one that another message precedes
- */
-function leadsToReply(step: Step, token: LiveToken, isReplying: boolean): boolean {
-  const { graph, owner } = token.scope;
-  const ids = new Set([token.elementId]);
-  const pairs = pairsAt(step, token.scope, true);
-  let leavesScope = false;
-  for (const id of ids) {
-    const { node, outgoing } = graph.facts(id);
-    const isAhead = id !== token.elementId;
-    if (isReplying && isAhead && messageTriggersOf(node).length > 0) continue;
-    const taken = isAhead && node.kind === 'callActivity' ? pairs.afterTaking(node, 0) : 0;
-    if (taken === SPARE_REPLY) return true;
-    if (isReplying && taken > 0 && taken < Infinity) continue;
-    if ((isAhead || !isReplying) && isReply(node)) return true;
-    for (const { targetId } of outgoing) ids.add(targetId);
-    if (isAhead) for (const firstId of graph.scopeFacts(id).start) ids.add(firstId);
-    leavesScope ||= outgoing.length === 0 && (node.kind !== 'endEvent' || node.results.length === 0);
-  }
-  return (
-    owner !== null && (leavesScope || token.scope.kind === 'frame') && leadsToReply(step, owner, isReplying)
-  );
 }

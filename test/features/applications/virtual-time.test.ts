@@ -27,7 +27,7 @@ it('moves the clock as far as the reply needs, and at most by its timeout', asyn
   for (const [path, text] of Object.entries(FILES)) writeFileSync(join(folder, path), text);
   let callCount = 0;
   const engine = await createTestEngine({ packages: [folder], handlers: { price: () => ++callCount } });
-  t.after(engine.stop);
+  t.after(() => engine.stop());
   const startMs = engine.now.getTime();
 
   const { reply, duplicate } = await engine.client.sendAndWait('/orders', {}, { timeout: 'P1D' });

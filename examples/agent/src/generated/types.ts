@@ -59,12 +59,11 @@ export interface Types {
   variables: {
     "chat": {
       "message"?: Message;
-      "messages"?: unknown;
-      "loopCounter"?: unknown;
+      "messages"?: unknown[] | null;
+      "loopCounter"?: number;
       "reply"?: Reply;
-      "result"?: unknown;
+      "result"?: ToolResult | { "text": string | null } | null;
       "approved"?: boolean | null;
-      [name: string]: unknown;
     };
   };
   starts: Record<never, never>;

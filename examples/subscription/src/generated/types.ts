@@ -53,13 +53,12 @@ export interface Types {
     "subscription": {
       "signup"?: Signup;
       "cancellation"?: Cancellation;
-      "outcome"?: unknown;
+      "outcome"?: "cancelled" | "rejected" | "declined";
       "since"?: unknown;
-      "paidMonths"?: unknown;
-      "loopCounter"?: unknown;
+      "paidMonths"?: number | null;
+      "loopCounter"?: number;
       "payment"?: Payment;
       "approved"?: boolean | null;
-      [name: string]: unknown;
     };
   };
   starts: Record<never, never>;
