@@ -38,7 +38,7 @@ export async function deployCalls(engine: TestEngine, tenant = 'acme'): Promise<
 }
 
 export const shop = (tenant: string, version = '1') => ({
-  'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: "${version}" }\nsearchable: [{ path: customerId, plain: true }]`,
+  'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: "${version}" }\nsearchable: [customerId, { path: items, plain: true }]`,
   'channels.yaml': `channels:
   - { name: orders, transport: http, bind: POST /${tenant}/orders, ack-mode: on-complete }
   - { name: early, transport: http, bind: POST /${tenant}/early, ack-mode: on-persist, buffer: PT1H }
