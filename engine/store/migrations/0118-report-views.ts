@@ -230,7 +230,7 @@ const defineSendFunctions = earlierSql
 export const sql = `
 ALTER TABLE send_grant
   DROP CONSTRAINT send_grant_kind_check,
-  ADD CONSTRAINT send_grant_kind_check CHECK (kind IN ('message', 'job', 'read'));
+  ADD CONSTRAINT send_grant_kind_check CHECK (kind IN ('message', 'job', 'read')) NOT VALID;
 
 ${VIEWS}
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { readSendUse } from '../../../engine/store/send-queue.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -53,6 +54,11 @@ for (const target of postgresqlOnly()) {
       assert.deepEqual(await placesSeenBy(await reader('Module reader', 'acme/bookings')), ['acme/bookings']);
       assert.deepEqual(await placesSeenBy(await reader('tenant', 'acme')), ['acme/bookings', 'acme/cabins']);
       assert.deepEqual(await placesSeenBy(await reader('prefix', 'acm', 'acme/book', '%', 'bookings')), []);
+    });
+
+    it('does not make the engine poll the send queue', async () => {
+      await reader('quiet', 'acme');
+      assert.deepEqual(await readSendUse(engine.engine.database), { isInUse: false });
     });
 
     it('shows a row once, however many grants cover it', async () => {
