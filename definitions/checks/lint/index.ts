@@ -22,6 +22,7 @@ import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkNullValues } from '../nulls/check-values.ts';
 import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
+import { checkMissingRetentions } from '../omissions/missing-retentions.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkSentZones, checkZonedStoreKeys } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
@@ -48,7 +49,6 @@ import { checkCalledCompensation, checkCompensation } from './idle-compensation.
 import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './lint-check.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
-import { checkMissingRetentions } from './missing-retentions.ts';
 import { checkSchemaReferences } from './schema-references.ts';
 import { checkStaleTimers } from './stale-timers.ts';
 import { checkTransientVariables } from './transient-variables.ts';

@@ -2,7 +2,7 @@
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import { declaredSecretsOf } from '../../model/variables/declarations.ts';
-import { warning, type LintCheck } from './lint-check.ts';
+import { warning, type LintCheck } from '../lint/lint-check.ts';
 
 export const checkMissingRetentions: LintCheck = (
   { processes, retention, isOriginalFormat },
