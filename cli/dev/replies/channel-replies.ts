@@ -1,6 +1,6 @@
+import { channelsInto, holdsSenders } from '../../../definitions/checks/held-senders.ts';
 /** Finds the replies that the sender of a channel's message may get. */
 import { calledIdsOf, familyOf } from '../../../definitions/checks/lint/called-processes.ts';
-import { channelsInto, holdsSenders } from '../../../definitions/checks/lint/held-senders.ts';
 import { repliesOf } from '../../../definitions/model/channel-uses.ts';
 import {
   startPointsOf,

@@ -6,8 +6,8 @@
  * reply may still be its own, because any message can come without a waiting sender, as by SQL.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { takesRequest } from '../../../definitions/checks/held-senders.ts';
 import { calledIdsOf } from '../../../definitions/checks/lint/called-processes.ts';
-import { takesRequest } from '../../../definitions/checks/lint/held-senders.ts';
 import { mayWait } from '../../../definitions/checks/lint/waiting-nodes.ts';
 import { leavesEarlierRequests } from '../../../definitions/model/later-replies.ts';
 import {

@@ -13,8 +13,8 @@ import {
 import type { PackageModel } from '../../model/package-model.ts';
 import { reachedFrom, WriteGraph } from '../../model/variables/write-graph.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
+import { takesRequest } from '../held-senders.ts';
 import { familyOf } from './called-processes.ts';
-import { takesRequest } from './held-senders.ts';
 import { warning, type LintCheck, type ProcessCheck } from './lint-check.ts';
 
 /** Makes a warning of each reason. A reason that does not apply is given as false. */

@@ -44,14 +44,14 @@ $$;
 `;
 
 /** These are all tables but `send_queue`, into which applications insert, and the three that hold the versions themselves. */
-const TABLES = `account alias audit_entry audit_link backfill broker_session broker_source buffer_check buffered_message called_instance
-  camunda_key ceiling_use channel_count contract data_record dead_letter deployment deployment_file encryption encryption_guard
-  ended_user_task erased_key erasure external_task forgotten_time history history_end inbox incident incident_notice instance
-  instance_call instance_event instance_part instance_subject instance_term instance_value key_secret key_watch notice_sender old_text operation
-  operation_item outage_grace outbox policy_block poller principal principal_key principal_revision purge_progress receipt
-  removed_task removed_tenant run run_channel run_step runnable_file schedule searchable_value send_grant service set_aside
-  signal_delivery signal_start signal_wait skipped_start split start_pause start_request start_timer sticky_instance sticky_task
-  task_attempt task_key task_value tenant_guard tenant_rate timer user_task user_task_catch_up waiting_key waiting_message
-  watched_key worker worker_query worker_release worker_stream`;
+const TABLES = `account alias audit_entry audit_link backfill broker_session broker_source buffer_check buffered_message
+  called_instance camunda_key ceiling_use channel_count contract data_record dead_letter deleted_end deployment deployment_file
+  encryption encryption_guard ended_user_task erased_key erasure export_horizon external_task forgotten_time history history_end
+  inbox incident incident_notice instance instance_call instance_event instance_part instance_subject instance_term instance_value
+  key_secret key_watch notice_sender old_text operation operation_item outage_grace outbox policy_block poller principal
+  principal_key principal_revision process_retention purge_progress receipt removed_task removed_tenant run run_channel run_step
+  runnable_file schedule searchable_value send_grant service set_aside signal_delivery signal_start signal_wait skipped_start split
+  start_pause start_request start_timer sticky_instance sticky_task task_attempt task_key task_value tenant_guard tenant_rate timer
+  user_task user_task_catch_up waiting_key waiting_message watched_key worker worker_query worker_release worker_stream`;
 
 export const guards = { format: 9, tables: TABLES.split(/\s+/) };

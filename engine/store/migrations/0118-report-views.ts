@@ -42,13 +42,17 @@ const instancesWhere = (condition: string, endedAt: string): string => `
 const LIVE_INSTANCES = instancesWhere('i.ended_at IS NULL', 'NULL::timestamptz');
 const ENDED_INSTANCES = instancesWhere(`i.status IN ('completed', 'terminated')`, 'i.ended_at');
 
-/** Values that are not declared plain stay in their table from before the encryption until `sutra db rekey`. */
+/**
+ * Values that are not declared plain stay in their table from before the encryption until `sutra db rekey`. The tenant is tested
+ * in the table's own scan, so that EXPLAIN ANALYZE does not count the other tenants' rows that have a given text.
+ */
 const valuesOf = (instances: string): string => `
   SELECT i.id AS instance_id, i.tenant, i.module, i.version, i.process_id, i.business_key, i.status, i.ends, i.created_at, i.ended_at,
     v.path, v.text_value, v.number_value, v.time_value, v.boolean_value
   FROM (${instances}) AS i
   JOIN searchable_value AS v ON v.instance_id = i.id
-  WHERE num_nulls(v.path) <> 1 AND (v.is_plain OR NOT EXISTS (SELECT FROM encryption WHERE needed <> '{}'))`;
+  WHERE num_nulls(v.path) <> 1 AND v.tenant = ANY (ARRAY(SELECT tenant FROM report_scope))
+    AND (v.is_plain OR NOT EXISTS (SELECT FROM encryption WHERE needed <> '{}'))`;
 
 const userTasksIn = (table: string, ending: string): string => `
   SELECT id, instance_id, tenant, module, process_id, element_id, assignee, candidate_users, candidate_groups, priority,

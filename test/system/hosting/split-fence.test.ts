@@ -86,7 +86,8 @@ if (hasServerPrograms) {
           (error: unknown) => assert.equal(error.constraint, 'split_fence'),
         );
       }
-      const bookkeeping = 'audit_entry audit_link database_format encryption_guard export_horizon key_secret replica';
+      const bookkeeping =
+        'audit_entry audit_link database_format encryption_guard export_horizon key_secret replica';
       assert.equal(writable.join(' '), `${bookkeeping} schema_migration split tenant_guard worker_stream`);
       const report = await status();
       assert.deepEqual([report.split.state, report.missingGuards], ['fenced', undefined]);

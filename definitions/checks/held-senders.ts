@@ -1,8 +1,8 @@
 /** Tells which channels and nodes take messages whose senders wait for a reply. */
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { messageTriggersOf, startPointsOf, type FlowNode } from '../../model/model.ts';
-import type { PackageModel } from '../../model/package-model.ts';
-import { transportKindOf } from '../../notations/channels/transports.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { messageTriggersOf, startPointsOf, type FlowNode } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
+import { transportKindOf } from '../notations/channels/transports.ts';
 
 const heldByModel = new WeakMap<PackageModel, ReadonlySet<string>>();
 
