@@ -1,7 +1,7 @@
 /** A process as it runs inside one chain of calls, with the facts that decide where a waiting request can go in it. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { PathPlace } from '../../../definitions/model/calls/later-replies.ts';
 import { endedScopeOf } from '../../../definitions/model/exits.ts';
-import type { PathPlace } from '../../../definitions/model/later-replies.ts';
 import {
   isActivity,
   isEventSubProcess,

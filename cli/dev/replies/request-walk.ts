@@ -9,7 +9,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { takesRequest } from '../../../definitions/checks/held-senders.ts';
 import { calledIdsOf } from '../../../definitions/checks/lint/called-processes.ts';
 import { mayWait } from '../../../definitions/checks/lint/waiting-nodes.ts';
-import { leavesEarlierRequests } from '../../../definitions/model/later-replies.ts';
+import { leavesEarlierRequests } from '../../../definitions/model/calls/later-replies.ts';
 import {
   isActivity,
   isEventSubProcess,

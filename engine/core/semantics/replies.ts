@@ -15,7 +15,7 @@ import {
   leadsToSpareReply,
   leavesEarlierRequests,
   type PathPlace,
-} from '../../../definitions/model/later-replies.ts';
+} from '../../../definitions/model/calls/later-replies.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
 import { isExclusive, staysOpen } from '../../../definitions/model/paths.ts';

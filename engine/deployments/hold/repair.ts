@@ -93,27 +93,7 @@ export async function repairDeployment(
     ...undoneRewrites(target.rewrites ?? [], present.files, model.files),
   ];
   requireAccepted(model, risks, accepted);
-  const stored = {
-    ...model.identity,
-    id: deploymentId,
-    files: model.files,
-    searchable: model.searchable,
-    plainPaths: model.plainPaths,
-    retention: model.retention,
-    storeTables: await prepareStores(database, access, model),
-    sendsNotices: model.noticeChannel !== undefined,
-  };
-  await database.transaction(async (transaction) => {
-    // The files decide which values are hidden or plain, also in the instances of other modules that call their processes.
-    // The backfill waits until no replica writes by the earlier files.
-    await restartValueBackfill(transaction, target.tenant, registry.graceMs);
-    if (!(await replaceRunnableFiles(transaction, target, stored)))
-      throw refusal(deploymentId, 'it was changed at the same time; download its files again');
-    await recordContracts(transaction, model);
-    if (target.state !== 'active') return;
-    await recordRetentions(transaction, model);
-    await followActivation(transaction, deploymentId);
-  });
+  await storeRepair(options, target, deploymentId, model);
   const revision = target.revision + 1;
   options.log.info('deployment-repaired', { deploymentId, revision });
   await deployer.published().finally(options.wakeBackfills);
@@ -244,4 +224,33 @@ function refusal(deploymentId: string, reason: string): EngineError {
       attributes: { deploymentId },
     },
   );
+}
+
+async function storeRepair(
+  { database, access, registry }: RepairOptions,
+  target: RepairTarget,
+  deploymentId: string,
+  model: PackageModel,
+): Promise<void> {
+  const stored = {
+    ...model.identity,
+    id: deploymentId,
+    files: model.files,
+    searchable: model.searchable,
+    plainPaths: model.plainPaths,
+    retention: model.retention,
+    storeTables: await prepareStores(database, access, model),
+    sendsNotices: model.noticeChannel !== undefined,
+  };
+  await database.transaction(async (transaction) => {
+    // The files decide which values are hidden or plain, also in the instances of other modules that call their processes.
+    // The backfill waits until no replica writes by the earlier files.
+    await restartValueBackfill(transaction, target.tenant, registry.graceMs);
+    if (!(await replaceRunnableFiles(transaction, target, stored)))
+      throw refusal(deploymentId, 'it was changed at the same time; download its files again');
+    await recordContracts(transaction, model);
+    if (target.state !== 'active') return;
+    await recordRetentions(transaction, model);
+    await followActivation(transaction, deploymentId);
+  });
 }

@@ -222,13 +222,16 @@ export function purgeInstances(
   return purgeOf(PURGE_INSTANCES, () => [inboxRetentionMs])(runner, retentionMs, limit, range);
 }
 
-/** The history of the instances in $2 is due at once: the retention of their process is also that of their history. */
+/**
+ * The history of the instances in $2 is due at once: the retention of their process is also that of their history. It deletes by
+ * `ctid`, so an instance stays if a backfill has meanwhile given it rows that this statement cannot see.
+ */
 export const PURGE_CHOSEN_INSTANCES: Statement = {
   name: 'purge_chosen_instances',
   text: `
 WITH gone AS (
   DELETE FROM instance
-  WHERE id = ANY(ARRAY(SELECT id FROM instance WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
+  WHERE ctid = ANY(ARRAY(SELECT ctid FROM instance WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
   RETURNING id, status, ended_at, tenant, module, process_id
 )${afterInstances(`CASE WHEN id IN (SELECT unnest($2::uuid[])) THEN '-infinity' ELSE ended_at END`, '$3')}
 SELECT count(*) AS deleted

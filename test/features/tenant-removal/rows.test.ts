@@ -68,7 +68,10 @@ for (const target of anyDatabase()) {
 
     it('is given for every table, and fits its columns', async () => {
       const engine = await open();
-      const columns = await rows(engine, `information_schema.columns WHERE table_schema = 'public'`);
+      const columns = await rows(
+        engine,
+        `information_schema.columns WHERE table_schema = 'public' AND table_name IN (SELECT tablename FROM pg_tables)`,
+      );
       const cascading = await sql(
         engine,
         `SELECT conrelid::regclass::text AS name FROM pg_constraint WHERE confdeltype = 'c'`,

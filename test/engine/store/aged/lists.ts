@@ -106,10 +106,13 @@ const NATIVE = {
 /** The tables of these lists do not grow with age. `timings` is a sample of at most 250,000 rows. */
 const NOT_AGED = ['operations', 'contracts', 'deployments', 'timerStarts', 'timings', 'releases', 'workers'];
 
+/** The export's statements are measured one by one, in `statements.ts`. */
+const BY_STATEMENTS = ['exported'];
+
 function nativeProbes(size: number): Probe[] {
   assert.deepEqual(
     Object.keys(lists).sort(),
-    [...Object.keys(NATIVE), ...NOT_AGED].sort(),
+    [...Object.keys(NATIVE), ...NOT_AGED, ...BY_STATEMENTS].sort(),
     'a list has no row',
   );
   return Object.entries(NATIVE).flatMap(([list, { read, indexed = '', elsewhere = '', scans = {} }]) => {

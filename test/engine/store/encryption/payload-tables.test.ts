@@ -85,7 +85,8 @@ for (const target of anyDatabase()) {
     it('has every column that can hold a payload, unless it is stated to stay readable', async () => {
       const columns = await query(`
         SELECT table_name AS "table", column_name AS name, data_type AS type FROM information_schema.columns
-        WHERE table_schema = 'public' AND udt_name ~ '^_?(text|varchar|bytea|jsonb?|xml)$' ORDER BY 1, 2`);
+        WHERE table_schema = 'public' AND table_name IN (SELECT tablename FROM pg_tables)
+          AND udt_name ~ '^_?(text|varchar|bytea|jsonb?|xml)$' ORDER BY 1, 2`);
       const isReadable = ({ table, name }) =>
         `${READABLE_NAMES} ${READABLE[table]}`.split(/\s+/).includes(name);
       const sealed = PAYLOAD_TABLES.flatMap((table) =>

@@ -1,6 +1,6 @@
 /** Tells whether a path leads to a further reply. The engine addresses its replies by this, and the generated types follow it. */
-import { messageTriggersOf, type FlowNode, type ProcessDefinition } from './model.ts';
-import { isReply, nodesOf, ReplyPairs, SPARE_REPLY } from './paths.ts';
+import { messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { isReply, nodesOf, ReplyPairs, SPARE_REPLY } from '../paths.ts';
 
 /** The place of a token, with the sub-processes and calls around it. */
 export interface PathPlace {
