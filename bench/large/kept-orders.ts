@@ -25,8 +25,7 @@ const COPIES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   instance_term: { instance_id: ID, id: `left(${HASH}, length(id))` },
 };
 
-/** Adds the copies with the numbers from `first` to `last` of the instance. */
-async function copyOrder(database: Database, instanceId: string, first: number, last: number): Promise<void> {
+async function copyOrder(database: Database, instanceId: string, count: number): Promise<void> {
   for (const [table, changed] of Object.entries(COPIES)) {
     const columns = await database.query<{ name: string }>(
       'SELECT attname AS name FROM pg_attribute WHERE attrelid = $1::regclass AND attnum > 0 AND NOT attisdropped ORDER BY attnum',
@@ -35,7 +34,7 @@ async function copyOrder(database: Database, instanceId: string, first: number, 
     const values = columns.map(({ name }) => changed[name] ?? name).join(', ');
     const original = `SELECT * FROM ${table} WHERE ${table === 'instance' ? 'id' : 'instance_id'} = $1`;
     await database.query(
-      `INSERT INTO ${table} SELECT ${values} FROM generate_series(${last}, ${first}, -1) AS n, (${original}) AS original`,
+      `INSERT INTO ${table} SELECT ${values} FROM generate_series(${count}, 1, -1) AS n, (${original}) AS original`,
       [instanceId],
     );
   }
@@ -64,10 +63,11 @@ function requestsFor(key: string): Readonly<Record<string, readonly string[]>> {
 const OF_INSTANCES = /\b(instance|history|instance_term|instance_subject)\b/;
 const REPETITIONS = 20;
 
+/** Each size needs an installation of its own, so that the overview has the same recent orders. */
 export async function measureKept(
   report: Report,
   server: Server,
-  { checkout, orders, sizes }: { checkout: string; orders: number; sizes: readonly number[] },
+  { checkout, orders, size }: { checkout: string; orders: number; size: number },
 ): Promise<void> {
   const env = { SUTRA_COMPAT_CAMUNDA7: 'true' };
   const { database, engines, runOrders } = await install(server, { checkout, env, searchable: 'request.id' });
@@ -76,27 +76,21 @@ export async function measureKept(
     'SELECT id, business_key AS key FROM instance ORDER BY id LIMIT 1',
   );
   if (original === undefined) throw new Error('no order has ended');
+  await copyOrder(database, original.id, size);
+  // In a large table, a plain vacuum leaves a few dead rows in the indexes.
+  await database.query('VACUUM (INDEX_CLEANUP ON) instance');
+  await database.settle();
   const get = async (path: string): Promise<void> => {
     const response = await fetch(engines[0].url + path);
     const text = await response.text();
     if (!response.ok) throw new Error(`${path}: ${text}`);
   };
-  let copyCount = 0;
-  for (const size of sizes) {
-    await copyOrder(database, original.id, copyCount + 1, size);
-    copyCount = size;
-    await database.settle();
-    for (const [name, paths] of Object.entries(requestsFor(original.key))) {
-      const costs = await measureCosts(database, async () => {
-        for (let count = 0; count < REPETITIONS; count += 1) await Promise.all(paths.map(get));
-      });
-      report.record(`${name}: buffers beside ${size}`, costs.of(OF_INSTANCES).buffers / REPETITIONS);
-    }
-    const costs = await measureCosts(database, () => runOrders(orders));
-    report.record(`an order: buffers beside ${size}`, costs.of(/./).buffers / orders);
-    // Both sizes are measured beside the same number of recent orders.
-    await database.query(
-      `DELETE FROM instance WHERE id IN (SELECT id FROM instance ORDER BY id DESC LIMIT ${orders})`,
-    );
+  for (const [name, paths] of Object.entries(requestsFor(original.key))) {
+    const costs = await measureCosts(database, async () => {
+      for (let count = 0; count < REPETITIONS; count += 1) await Promise.all(paths.map(get));
+    });
+    report.record(`${name}: buffers beside ${size}`, costs.of(OF_INSTANCES).buffers / REPETITIONS);
   }
+  const costs = await measureCosts(database, () => runOrders(orders));
+  report.record(`an order: buffers beside ${size}`, costs.of(/./).buffers / orders);
 }

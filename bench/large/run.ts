@@ -154,8 +154,9 @@ async function measureStored(report: Report, server: Server): Promise<void> {
   }
 }
 
-function measureBesideKept(report: Report, server: Server): Promise<void> {
-  return measureKept(report, server, options);
+async function measureBesideKept(report: Report, server: Server): Promise<void> {
+  for (const size of options.sizes)
+    await withCleanup(() => measureKept(report, server, { checkout, orders, size }));
 }
 
 await runBenchmark('large', options, async (report) => {
