@@ -172,13 +172,10 @@ function formatStored({ health, retentionMs }: DatabaseReport): string[] {
   const days = Math.floor((oldestEndSeconds ?? 0) / DAY_SECONDS);
   const growth =
     days === 0 ? '' : `, or ${formatBytes(bytes / days)} for each of the ${days} days since the oldest ended`;
-  const kept =
-    retentionMs === null
-      ? 'for ever (sutra.instance.retention is not set)'
-      : `for ${formatDuration(retentionMs)}`;
+  const kept = retentionMs === null ? 'for ever' : `for ${formatDuration(retentionMs)}`;
   return [
     `stored    ${formatBytes(bytes)} with about ${Math.round(instanceCount)} instances${growth}`,
-    `retention Ended instances are kept ${kept}, unless their package says otherwise`,
+    `retention By this command's settings, ended instances are kept ${kept}, unless their package says otherwise`,
   ];
 }
 

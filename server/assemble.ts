@@ -533,6 +533,7 @@ function createDeployer(
     database,
     registry,
     ceilings: packageCeilings(settings),
+    retention: settings.instance,
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),

@@ -5,6 +5,7 @@
 
 export const MEANING_CHANGED = 'SUTRA.DEPLOYMENT.MEANING_CHANGED';
 export const SECRET_MISSING = 'SUTRA.DEPLOYMENT.SECRET_MISSING';
+export const RETENTION_SHORTENED = 'SUTRA.DEPLOYMENT.RETENTION_SHORTENED';
 export const WORK_REPEATED = 'SUTRA.CHANGE.WORK_REPEATED';
 
 /** A package conflicts with the work or the senders of another version. */
@@ -19,7 +20,11 @@ export const CONFLICT_CODES: readonly string[] = [
 ];
 
 /** These findings are about the engine that gets the package. An engine for development or tests accepts them all. */
-export const RUNNING_SYSTEM_CODES: readonly string[] = [...CONFLICT_CODES, SECRET_MISSING];
+export const RUNNING_SYSTEM_CODES: readonly string[] = [
+  ...CONFLICT_CODES,
+  SECRET_MISSING,
+  RETENTION_SHORTENED,
+];
 
 export const DEPLOYMENT_CODES: readonly string[] = [...RUNNING_SYSTEM_CODES, MEANING_CHANGED];
 

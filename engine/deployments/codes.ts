@@ -59,6 +59,12 @@ export const deploymentCodes = {
     remedy:
       'Nothing was changed. Follow the remedy of each finding. If the change is intended, repeat the command with `--accept` and its code. For a watched folder, set `sutra.deployments.accept`.',
   },
+  'SUTRA.DEPLOYMENT.RETENTION_SHORTENED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'A finding: with this package, retention would delete the stored instances of a process sooner.',
+    remedy: 'Export them first and accept the finding, or give the process a longer `retention`.',
+  },
   'SUTRA.DEPLOYMENT.MEANING_CHANGED': {
     httpStatus: 409,
     retry: 'after-change',

@@ -44,7 +44,7 @@ import {
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import { requireCurrent } from '../store/format/format.ts';
-import { recordRetentions } from '../store/maintenance/retentions.ts';
+import { recordRetentions, type RetentionSettings } from '../store/maintenance/retentions.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { changedMeanings, requireAccepted } from './acceptance.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
@@ -53,6 +53,7 @@ import { prepareStores, storeSetups } from './declared-stores.ts';
 import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
 import { applyServices, foreseeServices, planServices } from './service-policies.ts';
+import { shortenedRetentions } from './shortened-retentions.ts';
 import { startTriggersOf } from './start-points.ts';
 import { noteEarlierTimers } from './timers/kept-timers.ts';
 
@@ -61,6 +62,7 @@ export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
 
 export interface DeployerOptions extends RunningSystem {
   readonly ceilings: TaskCeilings;
+  readonly retention: RetentionSettings;
   readonly access: PackageAccess;
   readonly transports: readonly Pick<Transport, 'name' | 'missingClient' | 'downAtFirst'>[];
   /** Names of the embedding program's `registered:` functions. */
@@ -114,6 +116,7 @@ export class Deployer {
     const { model, warnings } = await this.#check(files, folderName, parts, scope);
     const isKnown = await isDeploymentKnown(database, model.deploymentId);
     if (!isKnown) warnings.push(...(await changedMeanings(database, model)));
+    warnings.push(...(await shortenedRetentions(database, model, this.#options.retention)));
     // A refusal that nobody can accept comes first.
     if (isDryRun || !this.#isActive(model)) await this.#checkStorable(model);
     if (!this.#isActive(model)) requireAccepted(model, warnings, accepted);

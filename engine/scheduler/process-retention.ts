@@ -8,10 +8,11 @@
  * P1 A walk deletes the rows that it passes whose retention is not longer than its own.
  * P2 It stays behind a row that it could not delete, and `LAG_MS` behind the clock, where commits may still add rows.
  */
+import { SPAN_MAX_MS } from '../../config/rows/row.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { listEndedInstances, purgeChosenInstances, type EndedInstance } from '../store/maintenance/purge.ts';
-import { listStatedRetentions, type StatedRetention } from '../store/maintenance/retentions.ts';
+import { keptMsOf, listStatedRetentions } from '../store/maintenance/retentions.ts';
 import type { Sweep, SweptRows } from './sweep.ts';
 
 /** The saved position stays this far behind the clock, which is much longer than a turn's transaction lasts. */
@@ -37,7 +38,7 @@ export class ProcessRetention {
   /** Loads the processes' own retentions before a sweep, and returns false if there are none. */
   async load(): Promise<boolean> {
     const rows = await listStatedRetentions(this.#runner);
-    const own = new Map(rows.map((row) => [processText(row), this.#retentionOf(row)]));
+    const own = new Map(rows.map((row) => [processText(row), keptMsOf(row, this.#settings.instance)]));
     const defaultMs = this.#settings.instance.retentionMs ?? Infinity;
     const isShorter = (text: string): boolean =>
       (own.get(text) ?? defaultMs) < (this.#own.get(text) ?? defaultMs);
@@ -50,19 +51,13 @@ export class ProcessRetention {
     return rows.length > 0;
   }
 
-  /** A version that states nothing has the setting. Without the setting, only the latest version can choose "for ever" (P0). */
-  #retentionOf({ ownMs, latestMs }: StatedRetention): number {
-    const { retentionMs, maxRetentionMs } = this.#settings.instance;
-    const allowed = (statedMs: number | null): number | null =>
-      statedMs === null ? retentionMs : Math.min(statedMs, maxRetentionMs ?? Infinity);
-    return Math.max(allowed(ownMs) ?? 0, allowed(latestMs) ?? Infinity);
-  }
-
   /** The first transaction deletes at most `limit` instances. */
   async purge(sweep: Sweep, limit: number, stopping: AbortSignal): Promise<void> {
     const defaultMs = this.#settings.instance.retentionMs ?? Infinity;
     const beganAt = performance.now();
-    for (const retentionMs of new Set([defaultMs, ...this.#own.values()].filter(Number.isFinite))) {
+    // No instance is older than the longest setting, and PostgreSQL cannot go back by every span.
+    const retentions = [defaultMs, ...this.#own.values()].filter((each) => each <= SPAN_MAX_MS);
+    for (const retentionMs of new Set(retentions)) {
       let isClean = true;
       for (let after = this.#positions.get(retentionMs) ?? '-infinity'; !stopping.aborted;) {
         const ageMs = retentionMs + performance.now() - beganAt;

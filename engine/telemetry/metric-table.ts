@@ -376,7 +376,7 @@ export const metricTable = {
   },
   sutra_database_stored_bytes: {
     kind: 'gauge',
-    help: "The size of the engine's tables and indexes. Without a [retention](retention.md), it grows with every instance.",
+    help: "The size of the engine's tables and indexes. Without a retention, it grows with every instance.",
     labels: [],
   },
   sutra_purge_lag_seconds: {

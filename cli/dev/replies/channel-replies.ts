@@ -1,5 +1,5 @@
-import { channelsInto, holdsSenders } from '../../../definitions/checks/held-senders.ts';
 /** Finds the replies that the sender of a channel's message may get. */
+import { channelsInto, holdsSenders } from '../../../definitions/checks/held-senders.ts';
 import { calledIdsOf, familyOf } from '../../../definitions/checks/lint/called-processes.ts';
 import { repliesOf } from '../../../definitions/model/channel-uses.ts';
 import {

@@ -7,19 +7,20 @@ import { pointOf } from '../../../definitions/feel/temporal/date-time.ts';
 import { fieldsFromText } from '../../../definitions/feel/temporal/parse.ts';
 import { DAY_MS } from '../../../definitions/model/time/local-time.ts';
 import type { Scope } from '../../core/state/snapshot.ts';
-import type { TypedValue } from '../../store/searchable/searchable-values.ts';
+import type { ScopedValue, TypedValue } from '../../store/searchable/searchable-values.ts';
 
 /**
  * Lists the values at the path. Equal items of a list count each. A called process or a sub-process often has a copy of a
  * variable, so a value counts only as often as the scope with the most of them has it.
+ * @param scopes the instance's own scope comes first
  */
 export function typedValuesAt(
   scopes: readonly Pick<Scope, 'variables'>[],
   path: string,
-): readonly TypedValue[] {
-  const values: TypedValue[] = [];
+): readonly ScopedValue[] {
+  const values: ScopedValue[] = [];
   const listedCounts = new Map<string, number>();
-  for (const { variables } of scopes) {
+  for (const [index, { variables }] of scopes.entries()) {
     const counts = new Map<string, number>();
     someLeafAt(variables, path, (leaf) => {
       const key = `${typeOf(leaf)} ${leafText(leaf)}`;
@@ -27,7 +28,7 @@ export function typedValuesAt(
       counts.set(key, count);
       if (count > (listedCounts.get(key) ?? 0)) {
         listedCounts.set(key, count);
-        values.push(typedValueOf(leaf));
+        values.push({ ...typedValueOf(leaf), isInner: index > 0 });
       }
       return false;
     });

@@ -5,7 +5,6 @@
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
-import { hasLiveRetention } from '../../deployments/kept-processes.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking } from '../../ports/transport.ts';
@@ -60,6 +59,7 @@ import { writeBuffer } from './buffer-writes.ts';
 import { writeBlocks, writeFailures, writeTerminations } from './failure-writes.ts';
 import { writeInterruptions, writeOverdueCalls } from './interruption-writes.ts';
 import { journalText } from './journal-text.ts';
+import { hasLiveRetention } from './kept-processes.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';

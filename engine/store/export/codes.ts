@@ -15,6 +15,12 @@ export const exportCodes = {
     remedy:
       'Use the address, filters and grants with which it began. Or begin a new cursor; --ended-after leaves out older instances.',
   },
+  'SUTRA.EXPORT.NOTHING_SELECTED': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'The tenant, module and process of a new export match no deployment that the caller may read.',
+    remedy: 'Correct the filters. `sutra deployment list` shows the tenants and modules.',
+  },
   'SUTRA.EXPORT.CLOCK_BEHIND': {
     httpStatus: 409,
     retry: 'after-change',

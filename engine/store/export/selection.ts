@@ -1,5 +1,8 @@
 /** Says which ended instances an export takes, and where it stands among them. */
 import type { Scope } from '../../ports/scope.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
+import { hasInstances } from '../queries/instance-walks.ts';
 import { inScopeSql } from '../queries/scope.ts';
 
 export interface Selection {
@@ -28,3 +31,18 @@ export const isSelected = (row: string): string =>
 export function selectionValues({ scope, processId }: Selection): readonly unknown[] {
   return [scope === null ? null : JSON.stringify(scope), processId];
 }
+
+/** Scans the deployments. Uses the indexes of instances by process. */
+export const LIST_SELECTED_DEPLOYMENTS: Statement = {
+  name: 'list_selected_deployments',
+  text: `
+SELECT id, state = 'active' AS "isActive", $2::text IS NOT NULL AND ${hasInstances('d.id', '$2::text')} AS "hasInstances"
+FROM deployment AS d
+WHERE $1::jsonb IS NULL OR ${inScopeSql('$1', 'd', false)}`,
+};
+
+/** Lists the deployments of the selected tenants and modules, and says which have instances of the selected process. */
+export const listSelectedDeployments = returningRows<
+  { readonly id: string; readonly isActive: boolean; readonly hasInstances: boolean },
+  [selection: Selection]
+>(LIST_SELECTED_DEPLOYMENTS, { bind: (selection) => [...selectionValues(selection)] });

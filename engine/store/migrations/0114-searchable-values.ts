@@ -24,6 +24,8 @@ CREATE TABLE searchable_value (
   tenant         text NOT NULL,
   -- The package declares the path plain. Under encryption no other row counts, and "sutra db rekey" deletes those.
   is_plain       boolean NOT NULL DEFAULT false,
+  -- Only a running sub-process or called process has the value. A search finds it, but a report would count it twice.
+  is_inner       boolean NOT NULL DEFAULT false,
   -- A string, or the ISO 8601 form of a date, a time or a duration.
   text_value     text,
   number_value   numeric,

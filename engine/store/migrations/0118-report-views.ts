@@ -51,7 +51,7 @@ const valuesOf = (instances: string): string => `
     v.path, v.text_value, v.number_value, v.time_value, v.boolean_value
   FROM (${instances}) AS i
   JOIN searchable_value AS v ON v.instance_id = i.id
-  WHERE num_nulls(v.path) <> 1 AND v.tenant = ANY (ARRAY(SELECT tenant FROM report_scope))
+  WHERE num_nulls(v.path) <> 1 AND NOT v.is_inner AND v.tenant = ANY (ARRAY(SELECT tenant FROM report_scope))
     AND (v.is_plain OR NOT EXISTS (SELECT FROM encryption WHERE needed <> '{}'))`;
 
 const userTasksIn = (table: string, ending: string): string => `

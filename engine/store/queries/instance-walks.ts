@@ -125,3 +125,11 @@ function ownersOf(database: Database, { scope, tenant, module, deploymentId }: I
   for (const [column, names] of given) deployments.whereRaw(`${column} = ANY (?::text[])`, [names]);
   return ['?', deployments];
 }
+
+/** Builds the condition that a process has a stored instance. The order keeps each half on its index by process. */
+export const hasInstances = (deploymentId: string, processId: string): string => `COALESCE(
+    (SELECT true FROM instance WHERE deployment_id = ${deploymentId} AND process_id = ${processId} AND ended_at IS NULL
+      ORDER BY id LIMIT 1),
+    (SELECT true FROM instance WHERE deployment_id = ${deploymentId} AND process_id = ${processId} AND status IN ('completed', 'terminated')
+      ORDER BY status, id LIMIT 1),
+    false)`;

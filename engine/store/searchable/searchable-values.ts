@@ -20,7 +20,12 @@ export interface TypedValue {
   readonly boolean: boolean | null;
 }
 
-export interface SearchableValue extends TypedValue {
+export interface ScopedValue extends TypedValue {
+  /** The value is not among the instance's own variables, but in a sub-process or a called process. */
+  readonly isInner: boolean;
+}
+
+export interface SearchableValue extends ScopedValue {
   readonly instanceId: string;
   readonly ordinal: number;
   readonly tenant: string;
@@ -34,10 +39,11 @@ const IS_ENCRYPTED = `EXISTS (SELECT FROM encryption WHERE needed <> '{}')`;
 export const INSERT_SEARCHABLE_VALUES: Statement = {
   name: 'insert_searchable_values',
   text: `
-INSERT INTO searchable_value (instance_id, ordinal, path, tenant, is_plain, text_value, number_value, time_value, boolean_value)
-SELECT w.instance_id, w.ordinal, w.path, w.tenant, w.is_plain, w.text_value, w.number_value, w.time_value, w.boolean_value
-FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::boolean[], $6::text[], $7::numeric[], $8::timestamptz[], $9::boolean[])
-  AS w (instance_id, ordinal, path, tenant, is_plain, text_value, number_value, time_value, boolean_value)
+INSERT INTO searchable_value (instance_id, ordinal, path, tenant, is_plain, text_value, number_value, time_value, boolean_value, is_inner)
+SELECT w.instance_id, w.ordinal, w.path, w.tenant, w.is_plain, w.text_value, w.number_value, w.time_value, w.boolean_value, w.is_inner
+FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::boolean[], $6::text[], $7::numeric[], $8::timestamptz[], $9::boolean[],
+  $10::boolean[])
+  AS w (instance_id, ordinal, path, tenant, is_plain, text_value, number_value, time_value, boolean_value, is_inner)
 WHERE w.is_plain OR NOT ${IS_ENCRYPTED}`,
 };
 
@@ -59,6 +65,7 @@ export async function insertSearchableValues(
     rows.map((row) => row.number),
     rows.map((row) => row.time),
     rows.map((row) => row.boolean),
+    rows.map((row) => row.isInner),
   ]);
 }
 

@@ -21,12 +21,12 @@ for (const target of postgresqlOnly()) {
     await knex.raw('ANALYZE instance');
     const fresh = await status();
     assert.match(fresh, /^stored +[\d.]+ MiB with about \d instances$/m);
-    assert.match(fresh, /^retention Ended instances are kept for ever /m);
+    assert.match(fresh, /^retention By this command's settings, ended instances are kept for ever, /m);
 
     await knex.raw(`UPDATE instance SET ended_at = now() - interval '2 days 1 hour'`);
     const aged = await status({ SUTRA_INSTANCE_RETENTION: 'P30D' });
     const [, all, daily] = /^stored +([\d.]+) MiB .*, or ([\d.]+) MiB for each of the 2 days /m.exec(aged);
     assert.ok(all > 0 && Math.abs(all / 2 - daily) <= 0.1, aged);
-    assert.match(aged, /^retention Ended instances are kept for P30D, /m);
+    assert.match(aged, /^retention By this command's settings, ended instances are kept for P30D, /m);
   });
 }

@@ -75,7 +75,7 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
     ),
   );
   await printed(/^wrote /m);
-  assert.match(await readFile(typesFile, 'utf8'), /"added"\?: number \| null/);
+  assert.match(await readFile(typesFile, 'utf8'), /"added"\?: number;/);
   const { id, status } = await send('b');
   assert.equal(status, 'failed');
   await printed(

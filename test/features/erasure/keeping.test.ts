@@ -82,6 +82,32 @@ for (const target of testDatabases()) {
       assert.deepEqual(await countsAfter('100 days', retention), [0, 0, 0]);
     });
 
+    it('refuses a deployment that would delete stored instances sooner, and no other', async () => {
+      await begin();
+      const refusalOf = async (files: object) => {
+        const upload = { files: Object.entries(files).map(([path, text]) => ({ path, text })) };
+        return (await engine.post('/admin/deployments', upload)).body.attributes?.codes;
+      };
+      const refused = ['SUTRA.DEPLOYMENT.RETENTION_SHORTENED'];
+      await engine.deploy(version(1));
+      assert.equal(await refusalOf(version(2, stating('P30D'))), undefined, 'a first one, without instances');
+      const id = await start(engine, 'hire', {});
+      assert.equal(await refusalOf(version(3, stating('P1D'))), undefined, 'the instance keeps its own');
+      assert.equal(await refusalOf(version(4, stating('P3650D'))), undefined);
+      assert.deepEqual(await refusalOf(version(2, stating('P30D'))), refused, 'a rollback, while it runs');
+      await approve(id);
+      assert.equal(await refusalOf(version(5)), undefined);
+      assert.deepEqual(await refusalOf(version(6, stating('P3650D'))), refused, 'an end to for ever');
+    });
+
+    it('sweeps beside a retention of thousands of years', async () => {
+      await begin();
+      const models = { 'flows/hire.yaml': HIRE, 'flows/other.yaml': HIRE };
+      await engine.deploy(version(1, 'retention: { hire: P9999999D, other: P1D }', models));
+      for (const process of ['hire', 'other']) await approve(await start(engine, process, {}));
+      assert.deepEqual(await countsAfter('2 days', sweeper(engine)), [1, 1, 1]);
+    });
+
     it('deletes old instances that a walk has passed, once their process gets the retention of that walk', async () => {
       await begin();
       const models = { 'flows/hire.yaml': HIRE, 'flows/other.yaml': HIRE };

@@ -120,7 +120,15 @@ for (const target of testDatabases()) {
       const worker = await principalWith(admin, [{ role: 'worker', tenant: 'globex' }]);
       const { ids, cursor } = await exported(clerk);
       assert.deepEqual([ids, (await exported(owner)).ids], [[till], [till, safe]]);
-      assert.deepEqual((await exported(clerk, { module: 'safe' })).ids, []);
+      for (const filter of [
+        { module: 'safe' },
+        { module: 'tilt' },
+        { tenant: 'globe' },
+        { processId: 'sail' },
+      ])
+        await assert.rejects(exported(clerk, filter), { code: 'SUTRA.EXPORT.NOTHING_SELECTED' });
+      await admin.deploy(shop('unused', { tenant: 'globex' }));
+      assert.deepEqual((await exported(owner, { module: 'unused', processId: 'sale' })).ids, []);
       await assert.rejects(exported(worker), { status: 403 });
       await assert.rejects(exported(owner, { cursor }), MISMATCH);
       await assert.rejects(exported(clerk, { cursor, processId: 'sale' }), MISMATCH);

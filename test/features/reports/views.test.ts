@@ -120,7 +120,7 @@ for (const target of allDatabases())
       await engine.deploy({
         ...bookings(),
         'flows/booking.yaml': 'inputs: { booking: any }\nsteps: [{ set: { fee: 5 } }, { flow: check }]',
-        'flows/check.yaml': 'steps: [{ user-task: Look at it, candidate-groups: desk }]',
+        'flows/check.yaml': 'steps: [{ set: { fee: 6 } }, { user-task: Look at it, candidate-groups: desk }]',
       });
       const id = await book(engine, PLACE, { customer: 'Bo' });
       assert.deepEqual(await select(engine, 'SELECT id, process_id FROM report.instances'), [
@@ -129,6 +129,8 @@ for (const target of allDatabases())
       assert.deepEqual(await select(engine, 'SELECT instance_id, process_id FROM report.user_tasks'), [
         `(${id},check)`,
       ]);
+      const fees = `SELECT path, number_value FROM report.values WHERE path = 'fee'`;
+      assert.deepEqual(await select(engine, fees), ['(fee,5)']);
     });
 
     it('have no secret, and withhold a key that came from one', async (t) => {

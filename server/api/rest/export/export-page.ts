@@ -11,7 +11,11 @@ import type { Database } from '../../../../engine/store/driver/database.ts';
 import { listDeletedEnds, type DeletedEnd } from '../../../../engine/store/export/deleted-ends.ts';
 import { readHorizon, settleHorizon } from '../../../../engine/store/export/horizon.ts';
 import { findNextEnds } from '../../../../engine/store/export/next-ends.ts';
-import { isAfter } from '../../../../engine/store/export/selection.ts';
+import {
+  isAfter,
+  listSelectedDeployments,
+  type Selection,
+} from '../../../../engine/store/export/selection.ts';
 import { LAST_ID } from '../../../../engine/store/queries/list.ts';
 import type { Services } from '../../services.ts';
 import {
@@ -51,6 +55,8 @@ export async function exportPage(
   const { database } = services;
   const { tenant, module, processId, endedAfter } = request;
   const selection = { scope: narrowedScope(scope, tenant, module), processId };
+  if (request.cursor === null && (tenant ?? module ?? processId) !== null)
+    await requireSelected(services, selection);
   const { bookmark, run } = await placeOf(database, request, digestOf(selection, endedAfter));
   // An instance that has begun in parts ends on a page of its own.
   const limit = run.sent === null ? request.limit : 1;
@@ -73,6 +79,22 @@ export async function exportPage(
     cursor: cursorOf(moved),
     nextCursor: hasMore ? cursorOf(moved, { ...run, sent }) : null,
   };
+}
+
+/** A misspelt filter would export nothing each night, while retention deletes. A cursor keeps its filters, so one check is enough. */
+async function requireSelected(
+  { database, deployments }: Pick<Services, 'database' | 'deployments'>,
+  selection: Selection,
+): Promise<void> {
+  const { processId } = selection;
+  const selected = await listSelectedDeployments(database, selection);
+  if (selected.some(({ hasInstances }) => processId === null || hasInstances)) return;
+  for (const { id } of selected.filter(({ isActive }) => isActive))
+    if ((await deployments.model(id))?.processes.has(processId ?? '') === true) return;
+  throw new EngineError(
+    'SUTRA.EXPORT.NOTHING_SELECTED',
+    'no deployment that you may read matches the tenant, module and process',
+  );
 }
 
 /** Goes on with the run of the request's cursor, or begins one. */

@@ -61,7 +61,7 @@ export const READ_NOTHING_AGED = names(`
 `);
 
 export const USUAL = names(`
-  read_stored_size count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
+  list_changed_retentions list_selected_deployments read_stored_size count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
   claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery

@@ -109,3 +109,14 @@ for (const declaration of ['subject-key: true', 'sensitive: true'])
     { 'package.yaml': `${PACKAGE}\nretention: { p: P365D }` },
     (_, { retention }) => assert.equal(retention.get('p'), 365 * 86_400_000),
   );
+
+remedy(
+  'retention: { p: P365D }',
+  flow('{ flow: q, input: { who: Mx Lee } }', {
+    'flows/q.yaml':
+      'inputs: { who: string }\nvariables: { who: { subject-key: true } }\nsteps: [{ call: a, input: { who: =who } }]',
+    'package.yaml': `${PACKAGE}\nretention: { q: P365D }`,
+  }),
+  { 'package.yaml': `${PACKAGE}\nretention: { p: P365D }` },
+  runs,
+);

@@ -1,6 +1,6 @@
 /** Tells which ended instances are left to the sweep of retention, where `sutra.instance.retention` deletes the others at their end. */
-import { getOrAdd } from '../../base/get-or-add.ts';
-import type { LiveDeployment } from './routing.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { LiveDeployment } from '../../deployments/routing.ts';
 
 export interface ProcessName {
   readonly tenant: string;
