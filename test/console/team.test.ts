@@ -16,7 +16,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     before(async () => {
       [browser, admin] = await Promise.all([
         launchBrowser(),
-        target.open().then((database) => startSecured({ database })),
+        target
+          .open()
+          .then((database) => startSecured({ database, env: { SUTRA_INSTANCE_RETENTION: 'P7D' } })),
       ]);
       const files = exampleFiles('claim');
       const review = files['flows/review.yaml'].replace(/( +)form: verdict/, `$&\n$1${DUE}`);
@@ -60,7 +62,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await go('tasks?show=completed&title=nothing');
       await see('Any part of a title matches. A completed task is kept as long as its case');
       await go('instances?value=eve');
-      await see(/Only whole values match.* An ended instance is kept for ever/);
+      await see(/Only whole values match.* An ended instance is kept for 7 days/);
       await close();
     });
 
