@@ -38,6 +38,8 @@ const ADDING = [
   ['send', "under the channel's key", ({ key }) => [['/keyed', { key }]], true],
   ['send', 'for a reply', ({ own }) => [['/asked', {}], own], true],
   ['send', 'into the buffer', ({ key, own }) => [['/paid', { key }], own], true],
+  ['sendAndWait', 'without a key', () => [['/asked', {}]], false],
+  ['sendAndWait', 'with a key', ({ own }) => [['/asked', {}], own], true],
   ['sendMany', 'without keys', () => [['/plain', three(() => ({ body: {} }))]], false],
   [
     'sendMany',

@@ -148,13 +148,19 @@ for (const target of anyDatabase()) {
         const filters = Object.entries(jsonSchemaOf(route.query).properties).filter(
           ([name]) => !['cursor', 'ends', 'user'].includes(name),
         );
-        for (const given of [filters, filters.filter(([name]) => name !== 'value' && name !== 'variable')]) {
-          const query = given.map(
-            ([name, form]) =>
-              `${name}=${form.enum?.[0] ?? samples[form.format ?? form.type] ?? (name === 'variable' ? 'a' : unknownId)}`,
-          );
+        // A search has either a value or a range.
+        const range = ['valueFrom', 'valueTo'];
+        const texts = { variable: 'a', valueFrom: '1', valueTo: '2' };
+        for (const without of [range, ['value'], ['value', 'variable', ...range]]) {
+          const query = filters
+            .filter(([name]) => !without.includes(name))
+            .map(
+              ([name, form]) =>
+                `${name}=${form.enum?.[0] ?? samples[form.format ?? form.type] ?? texts[name] ?? unknownId}`,
+            );
           const { status, text } = await send(route, { query: query.join('&') });
-          assert.equal(status, 200, `${nameOf(route)}: ${text}`);
+          // An export refuses filters that match no deployment.
+          assert.equal(status, route.path === '/sutra/export' ? 404 : 200, `${nameOf(route)}: ${text}`);
         }
       }
     });
