@@ -291,7 +291,10 @@ for (const setup of SETUPS) {
         for (const step of takeBefore(steps, 'instance erase')) await session.follow(step);
         assert.equal((await fetch(`${session.url}/sutra/instances`)).status, 401);
         await session.save('orders/flows/orders.yaml', FLOW_WITH_SUBJECT);
-        await session.run('rm -r orders/scenarios && npx sutra deploy orders');
+        await session.run(`echo 'retention: { orders: P365D }' >> orders/package.yaml`);
+        await session.run(
+          'rm -r orders/scenarios && npx sutra deploy orders --accept SUTRA.DEPLOYMENT.RETENTION_SHORTENED',
+        );
         const auth = (await session.run('cat shop.key')).trim();
         const shop = new Client({ baseUrl: session.url, auth });
         const { instanceId } = await shop.send('/channels/orders/requests', { id: 'c-4711', amount: 5 });
