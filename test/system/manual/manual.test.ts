@@ -341,6 +341,7 @@ for (const setup of SETUPS) {
       await session.run('! npx sutra deploy raise\n', '…SUTRA.LINT.SECRET_CANNOT_BE_HIDDEN…');
       await session.save('raise/flows/routed.yaml', routed);
       await session.save('raise/flows/raise.yaml', blockWith('docs/secrets.md', 'Raise to'));
+      await session.run(`printf '\\nretention: { raise: P90D, routed: P90D }' >> raise/package.yaml`);
       await session.run('npx sutra deploy raise');
       await call(session, '/sutra/processes/raise/start', { variables: { salary: 70_000 } });
       const [{ id, name }] = (await call(session, '/sutra/user-tasks')).userTasks;
