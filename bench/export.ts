@@ -3,6 +3,7 @@ import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { listOf, option, readArguments, wholeNumber } from './harness/arguments.ts';
+import { callJson } from './harness/call-json.ts';
 import { temporaryFolder, withCleanup } from './harness/cleanup.ts';
 import { copyInstances } from './harness/copied-instances.ts';
 import { cpuMs, residentBytes } from './harness/cpu.ts';
@@ -32,24 +33,13 @@ const SPREAD_COPIES = [
      jsonb_populate_record(t, jsonb_build_object('id', copy_id.id, 'instance_id', copy_id.id)) AS copied`,
 ];
 
-async function call<Answer>(url: string, body?: unknown): Promise<Answer> {
-  const post = {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(body),
-  };
-  const response = await fetch(url, body === undefined ? {} : post);
-  if (!response.ok) throw new Error(`${url} answered ${response.status}: ${await response.text()}`);
-  return (await response.json()) as Answer;
-}
-
 async function book({ url }: EngineProcess, count: number): Promise<void> {
   for (let number = 0; number < count; number += 1) {
     const booking = { customer: `customer-${number}`, nights: 1 + (number % 9), card: '4000056655665556' };
-    await call(`${url}/sutra/processes/booking/start`, { variables: { booking } });
-    const { userTasks } = await call<{ userTasks: { id: string }[] }>(`${url}/sutra/user-tasks`);
+    await callJson(`${url}/sutra/processes/booking/start`, { variables: { booking } });
+    const { userTasks } = await callJson<{ userTasks: { id: string }[] }>(`${url}/sutra/user-tasks`);
     for (const { id } of userTasks)
-      await call(`${url}/sutra/user-tasks/${id}/complete`, { variables: { approved: true } });
+      await callJson(`${url}/sutra/user-tasks/${id}/complete`, { variables: { approved: true } });
   }
 }
 
@@ -66,7 +56,7 @@ async function measure(report: Report, size: number, rounds: number): Promise<vo
   const database = await Database.create(await findServer(report));
   const engine = await startEngine({ SUTRA_DATASOURCE_URL: database.url });
   const files = Object.entries(FILES).map(([path, text]) => ({ path, text }));
-  await call(`${engine.url}/admin/deployments`, { files });
+  await callJson(`${engine.url}/admin/deployments`, { files });
   await book(engine, RUN_COUNT);
   await database.query([...copyInstances(size / RUN_COUNT), ...SPREAD_COPIES].join(';'));
   await database.settle();

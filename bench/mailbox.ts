@@ -1,6 +1,7 @@
 /** `npm run bench:mailbox` measures whether a message costs more in a long queue than in a short one. See bench/README.md. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readArguments } from './harness/arguments.ts';
+import { callJson } from './harness/call-json.ts';
 import { Database, findServer } from './harness/database.ts';
 import { startEngine } from './harness/engine-process.ts';
 import { runBenchmark } from './harness/report.ts';
@@ -29,17 +30,6 @@ interface Answer {
   readonly status?: string;
 }
 
-async function call(url: string, body?: unknown): Promise<Answer> {
-  const post = {
-    method: 'POST',
-    headers: { 'content-type': 'application/json' },
-    body: JSON.stringify(body),
-  };
-  const response = await fetch(url, body === undefined ? {} : post);
-  if (!response.ok) throw new Error(`${url} answered ${response.status}: ${await response.text()}`);
-  return (await response.json()) as Answer;
-}
-
 interface Cost {
   readonly queueMs: number;
   readonly takeMs: number;
@@ -47,12 +37,13 @@ interface Cost {
 
 /** Returns the time for each message. One sender waits for each answer, and the instance ends only after its last message. */
 async function costOf(url: string, ref: string, count: number): Promise<Cost> {
-  const { instanceId = '' } = await call(`${url}/carts`, { ref, count });
+  const { instanceId = '' } = await callJson<Answer>(`${url}/carts`, { ref, count });
   const beganAt = performance.now();
-  for (let number = 0; number < count; number += 1) await call(`${url}/items`, { ref, number });
+  for (let number = 0; number < count; number += 1) await callJson<Answer>(`${url}/items`, { ref, number });
   const queuedAt = performance.now();
-  await call(`${url}/opens`, { ref });
-  while ((await call(`${url}/sutra/instances/${instanceId}`)).status === 'running') await sleep(20);
+  await callJson<Answer>(`${url}/opens`, { ref });
+  while ((await callJson<Answer>(`${url}/sutra/instances/${instanceId}`)).status === 'running')
+    await sleep(20);
   return { queueMs: (queuedAt - beganAt) / count, takeMs: (performance.now() - queuedAt) / count };
 }
 
@@ -61,7 +52,7 @@ await runBenchmark('mailbox', options, async (report) => {
   const database = await Database.create(await findServer(report));
   const { url } = await startEngine({ SUTRA_DATASOURCE_URL: database.url });
   const files = Object.entries(FILES).map(([path, text]) => ({ path, text }));
-  await call(`${url}/admin/deployments`, { files });
+  await callJson<Answer>(`${url}/admin/deployments`, { files });
   await costOf(url, 'warm-up', 10 * SHORT);
   for (let round = 0; round < options.rounds; round += 1) {
     const short = await costOf(url, `short-${round}`, SHORT);

@@ -1,4 +1,5 @@
 /** Fills a database with ended orders, as copies of one order's rows, and counts the buffers that requests read beside them. */
+import { callJson } from '../harness/call-json.ts';
 import type { Database, Server } from '../harness/database.ts';
 import type { Report } from '../harness/report.ts';
 import { PLACE } from '../peers/project.ts';
@@ -80,11 +81,7 @@ export async function measureKept(
   // In a large table, a plain vacuum leaves a few dead rows in the indexes.
   await database.query('VACUUM (INDEX_CLEANUP ON) instance');
   await database.settle();
-  const get = async (path: string): Promise<void> => {
-    const response = await fetch(engines[0].url + path);
-    const text = await response.text();
-    if (!response.ok) throw new Error(`${path}: ${text}`);
-  };
+  const get = (path: string): Promise<unknown> => callJson(engines[0].url + path);
   for (const [name, paths] of Object.entries(requestsFor(original.key))) {
     const costs = await measureCosts(database, async () => {
       for (let count = 0; count < REPETITIONS; count += 1) await Promise.all(paths.map(get));
